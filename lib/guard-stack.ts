@@ -8,9 +8,9 @@ import {
   notSet,
   type PermanentSettings,
   tagsText,
-} from '../lambdas/functions/settings-guard/deployed.ts';
-import { envSchema } from '../lambdas/functions/settings-guard/env.ts';
-import { settingsGuardType } from '../lambdas/functions/settings-guard/guard.ts';
+} from '../lambdas/functions/guard/deployed-settings.ts';
+import { emptyEnvSchema } from '../lambdas/functions/guard/env.ts';
+import { settingsGuardType } from '../lambdas/functions/guard/permanent-settings.ts';
 import type { Config } from './config.ts';
 import { ControlFunction } from './constructs/control-function.ts';
 import { ReleaseGuard } from './constructs/release-guard.ts';
@@ -33,9 +33,9 @@ export class GuardStack extends Stack {
     super(scope, id);
     const names = Object.entries(guarded).map(([part, { stackName }]) => [part, stackName] as const);
     const guard = new ControlFunction(this, 'SettingsGuard', {
-      name: 'settings-guard',
+      name: 'guard',
       description: 'refuses a deploy that changes a permanent setting',
-      envSchema,
+      envSchema: emptyEnvSchema,
       environment: {},
       timeout: Duration.minutes(2),
       statements: settingsGuardPolicy(

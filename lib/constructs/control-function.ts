@@ -23,11 +23,9 @@ export interface ControlFunctionProps<S extends z.ZodObject> {
     | 'api'
     | 'join'
     | 'guard'
-    | 'settings-guard'
-    | 'release-guard'
     | 'wait'
     | 'register'
-    | 'release'
+    | 'network-release'
     | 'inputs'
     | 'copy'
     | ControllerName;

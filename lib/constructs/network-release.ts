@@ -3,7 +3,7 @@ import type * as ec2 from 'aws-cdk-lib/aws-ec2';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Construct, type IConstruct } from 'constructs';
-import { envSchema } from '../../lambdas/functions/release/env.ts';
+import { envSchema } from '../../lambdas/functions/network-release/env.ts';
 import { ControlFunction } from './control-function.ts';
 
 export interface NetworkReleaseProps {
@@ -30,7 +30,7 @@ export class NetworkRelease extends Construct {
   constructor(scope: Construct, id: string, { securityGroup, logRetentionDays }: NetworkReleaseProps) {
     super(scope, id);
     const { function: handler, logGroup } = new ControlFunction(this, 'Release', {
-      name: 'release',
+      name: 'network-release',
       description: 'delays the deletion of the stack until Lambda has released its network interfaces',
       envSchema,
       environment: { SECURITY_GROUP_ID: securityGroup.securityGroupId },

@@ -1,9 +1,9 @@
 import { CfnOutput, CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import { Construct } from 'constructs';
 import { release } from '../../contracts/release.ts';
-import { envSchema } from '../../lambdas/functions/release-guard/env.ts';
-import { releaseGuardType } from '../../lambdas/functions/release-guard/guard.ts';
-import { teamGuardType, teamsText } from '../../lambdas/functions/release-guard/teams.ts';
+import { emptyEnvSchema } from '../../lambdas/functions/guard/env.ts';
+import { releaseGuardType } from '../../lambdas/functions/guard/release.ts';
+import { teamGuardType, teamsText } from '../../lambdas/functions/guard/teams.ts';
 import type { Team } from '../../lambdas/model/team.ts';
 import { releaseGuardPolicy } from '../policies/guard.ts';
 import { ControlFunction } from './control-function.ts';
@@ -33,11 +33,13 @@ export class ReleaseGuard extends Construct {
       resource: 'table',
       resourceName: `${state.stackName}-Table*`,
     });
+    // Not the Lambda resource of the settings check, whose role must not read the table. CloudFormation also refuses to
+    // change the ServiceToken of a deployed custom resource.
     const guard = new ControlFunction(this, 'Guard', {
-      name: 'release-guard',
+      name: 'guard',
       description:
         'refuses a deploy over stacks or members that are older than the previous release, or that removes a team with tenants',
-      envSchema,
+      envSchema: emptyEnvSchema,
       environment: {},
       timeout: Duration.minutes(4),
       statements: releaseGuardPolicy({ controlPlane: arnOf(controlPlane), state: arnOf(state) }, tableArn),

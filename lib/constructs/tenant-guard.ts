@@ -2,6 +2,7 @@ import { CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import { envSchema } from '../../lambdas/functions/guard/env.ts';
+import { tenantGuardType } from '../../lambdas/functions/guard/tenants.ts';
 import type { Config } from '../config.ts';
 import { firstCells } from '../first-cells.ts';
 import { guardPolicy } from '../policies/guard.ts';
@@ -23,6 +24,8 @@ export class TenantGuard extends Construct {
 
   constructor(scope: Construct, id: string, { state, config }: TenantGuardProps) {
     super(scope, id);
+    // The stack has its own Lambda resource, whose role cannot read records. A move to another one would replace the
+    // custom resource, whose deletion fails while there are tenants.
     const guard = new ControlFunction(this, 'Guard', {
       name: 'guard',
       description: 'refuses the deletion of the control plane while tenants exist',
@@ -34,7 +37,7 @@ export class TenantGuard extends Construct {
     });
     this.logGroup = guard.logGroup;
     this.#resource = new CustomResource(this, 'Resource', {
-      resourceType: 'Custom::TenantGuard',
+      resourceType: tenantGuardType,
       serviceToken: guard.function.functionArn,
       serviceTimeout: Duration.minutes(5),
       properties: {

@@ -2,7 +2,7 @@ import { CustomResource, Duration } from 'aws-cdk-lib';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import { envSchema } from '../../lambdas/functions/guard/env.ts';
-import { versionGuardType } from '../../lambdas/functions/guard/versions.ts';
+import { versionGuardType } from '../../lambdas/functions/guard/etcd-versions.ts';
 import { versionGuardPolicy } from '../policies/guard.ts';
 import type { StateStack } from '../state-stack.ts';
 import { ControlFunction } from './control-function.ts';
@@ -29,6 +29,8 @@ export class VersionGuard extends Construct {
     { state, cellId, versions, logRetentionDays }: VersionGuardProps,
   ) {
     super(scope, id);
+    // Each fleet stack has its own Lambda resource, because it is deployed before the control plane, and CloudFormation
+    // refuses to change the ServiceToken of a deployed custom resource.
     const guard = new ControlFunction(this, 'Guard', {
       name: 'guard',
       description: 'refuses a member image that lacks the etcd version of a tenant',

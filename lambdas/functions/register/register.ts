@@ -4,6 +4,7 @@ import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import type { ApiCell } from '../../model/cell.ts';
 import type { CellRegistry } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
+import { tenantsExist } from '../shared/name-list.ts';
 
 /** The last resource of a cell's functions stack. While it exists, the API knows the cell. */
 export const registrationType = 'Custom::CellRegistration';
@@ -12,7 +13,6 @@ export const admissionType = 'Custom::CellAdmission';
 
 /** CloudFormation deletes a resource whose creation has failed. That deletion must not be refused. */
 const neverCreated = 'never-created';
-const maxNamesShown = 5;
 
 export interface RegisterDeps {
   readonly cell: ApiCell;
@@ -58,13 +58,8 @@ async function remove(
 }
 
 function refusal(cellId: string, tenants: readonly string[]): string {
-  const more = tenants.length > maxNamesShown ? `, and ${tenants.length - maxNamesShown} more` : '';
-  const who =
-    tenants.length === 1
-      ? `Tenant ${tenants[0]} exists`
-      : `${tenants.length} tenants exist (${tenants.slice(0, maxNamesShown).join(', ')}${more})`;
   return withDocsCommand(
-    `${who} in cell ${cellId}, so the cell is not deleted. Delete each one first (nanny delete ${tenants[0]} --yes; a ` +
+    `${tenantsExist(tenants)} in cell ${cellId}, so the cell is not deleted. Delete each one first (nanny delete ${tenants[0]} --yes; a ` +
       'final backup is taken), then destroy again. See docs/guides/cells.md.',
   );
 }

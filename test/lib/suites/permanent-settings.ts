@@ -4,7 +4,7 @@ import {
   guardSettings,
   type Stacks,
   settingsGuardType,
-} from '../../../lambdas/functions/settings-guard/guard.ts';
+} from '../../../lambdas/functions/guard/permanent-settings.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
 import { buildApp } from '../../../lib/build-app.ts';
 import { fixture } from '../../released/fixture.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { release } from '../../../lambdas/functions/release/release.ts';
+import { waitForInterfaces } from '../../../lambdas/functions/network-release/wait-for-interfaces.ts';
 
 /** Time passes only while the function sleeps. */
 function world(leftFor: number) {
@@ -16,19 +16,19 @@ function world(leftFor: number) {
 
 test('roles of deleted functions stay until Lambda has deleted the network interfaces', async () => {
   const { deps, now } = world(600_000);
-  expect(await release({ RequestType: 'Delete' }, deps)).toMatchObject({ status: 'SUCCESS' });
+  expect(await waitForInterfaces({ RequestType: 'Delete' }, deps)).toMatchObject({ status: 'SUCCESS' });
   expect(now()).toBe(600_000);
 });
 
 test('the function answers before its time is up, so that the next resource can keep waiting', async () => {
   const { deps, now } = world(Number.POSITIVE_INFINITY);
-  expect(await release({ RequestType: 'Delete' }, deps)).toMatchObject({ status: 'SUCCESS' });
+  expect(await waitForInterfaces({ RequestType: 'Delete' }, deps)).toMatchObject({ status: 'SUCCESS' });
   expect(now()).toBeGreaterThan(840_000);
   expect(now()).toBeLessThan(880_000);
 });
 
 test.each(['Create', 'Update'] as const)('%s waits for nothing', async (RequestType) => {
   const { deps, now } = world(600_000);
-  expect(await release({ RequestType }, deps)).toMatchObject({ status: 'SUCCESS' });
+  expect(await waitForInterfaces({ RequestType }, deps)).toMatchObject({ status: 'SUCCESS' });
   expect(now()).toBe(0);
 });

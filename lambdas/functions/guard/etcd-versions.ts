@@ -2,7 +2,6 @@ import type { Backup } from '../../../contracts/api/backups/backup.ts';
 import { versionToRun } from '../../../contracts/etcd/substitute.ts';
 import { detailsOf, hasMoved } from '../../engine/activity-of.ts';
 import { forEachTenant } from '../../engine/each-tenant.ts';
-import { guardDeploy } from '../../engine/guard-deploy.ts';
 import type { Clock } from '../../engine/ports/clock.ts';
 import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import { wantedSpec } from '../../features/1-cluster/operations/deferred.ts';
@@ -10,10 +9,10 @@ import { isTooNew, versionOf } from '../../features/1-cluster/versions/version-r
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 import { membersOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
+import { nameList } from '../shared/name-list.ts';
+import { guardDeploy } from './guard-deploy.ts';
 
 export const versionGuardType = 'Custom::EtcdVersionGuard';
-
-const maxNamesShown = 8;
 
 interface GuardDeps {
   readonly store: Pick<TenantStore, 'idsInCell' | 'get' | 'listBackups'>;
@@ -82,10 +81,9 @@ function neededVersions(tenant: TenantRecord): string[] {
 
 function refusal(stranded: ReadonlyMap<string, readonly string[]>): string {
   const names = [...stranded].map(([tenantId, versions]) => `${tenantId} (${versions.join(', ')})`).sort();
-  const more = names.length > maxNamesShown ? `, and ${names.length - maxNamesShown} more` : '';
   return (
     'The member image would lack the etcd version of these tenants and every later patch release of it, so they could ' +
-    `not be repaired, woken or restored: ${names.slice(0, maxNamesShown).join(', ')}${more}. Keep the version in the ` +
+    `not be repaired, woken or restored: ${nameList(names)}. Keep the version in the ` +
     'setting etcdVersions or etcdPatches (on the local cloud: nanny local fetch <version>), or change these tenants ' +
     'first: nanny upgrade <tenant> --version <version>. For a lower minor version, wake a hibernated tenant before, ' +
     'and release the kept snapshots of the higher one'

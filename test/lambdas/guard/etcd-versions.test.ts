@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { guardVersions } from '../../../lambdas/functions/guard/versions.ts';
+import { guardVersions } from '../../../lambdas/functions/guard/etcd-versions.ts';
 import { formed } from '../../fakes/sim/formed.ts';
 
 const on = (version) => formed([{ zone: 'a' }], { spec: { version } }).tenant;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { guardTeams } from '../../../lambdas/functions/release-guard/teams.ts';
+import { guardTeams } from '../../../lambdas/functions/guard/teams.ts';
 
 const properties = (Teams) => ({ ControlPlaneStack: 'control-plane', StateStack: 'state', Teams });
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
 import { release } from '../../../contracts/release.ts';
-import { guardRelease } from '../../../lambdas/functions/release-guard/guard.ts';
+import { guardRelease } from '../../../lambdas/functions/guard/release.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { created } from '../features/membership/support.ts';
 
@@ -14,10 +14,16 @@ const templateOf = (version) => ({
   Resources: { Api: { Properties: { Tags: [{ Key: 'etcd-nanny:version', Value: version }] } } },
 });
 
-/** @param reported the release that the members have reported @param taskDefinitions those of the deployed release */
-async function deploy({ deployed, reported, taskDefinitions = world.cell.taskDefinitions, event = {} }) {
-  const tenant = structuredClone(await world.store.get('acme'));
-  for (const { seen } of Object.values(tenant.members)) seen.release = reported;
+/** @param members their fields in the record @param taskDefinitions those of the deployed release */
+async function deploy({
+  deployed,
+  members = {},
+  taskDefinitions = world.cell.taskDefinitions,
+  tenant: fields = {},
+  event = {},
+}) {
+  const tenant = { ...structuredClone(await world.store.get('acme')), ...fields };
+  for (const member of Object.values(tenant.members)) Object.assign(member, members);
   const ResourceProperties = { ControlPlaneStack: 'control-plane', StateStack: 'state' };
   return guardRelease(
     { RequestType: 'Create', ResourceProperties, ...event },
@@ -30,6 +36,9 @@ async function deploy({ deployed, reported, taskDefinitions = world.cell.taskDef
     },
   );
 }
+const reporting = (release) => ({ seen: { healthy: true, release } });
+const unseen = { seen: undefined };
+const unreachable = { seen: { healthy: false } };
 const newer = { ebs: 'arn:ebs:9', ephemeral: 'arn:ephemeral:9' };
 
 test("nannies report the package's release, and the record has it", async () => {
@@ -41,25 +50,43 @@ test("nannies report the package's release, and the record has it", async () => 
 
 test.each([
   ['a first deploy', {}],
-  ['members that release 0.7 has started', { deployed: '0.7.0' }],
-  ['newer members after a rollback', { deployed: '0.7.0', reported: '0.8', taskDefinitions: newer }],
-  ['members of 0.7 that have passed the guard before', { deployed: '0.8.0', taskDefinitions: newer }],
+  [
+    'members of the previous release',
+    { deployed: '0.8.0', members: reporting('0.8'), taskDefinitions: newer },
+  ],
+  [
+    'newer members after a rollback',
+    { deployed: '0.8.0', members: reporting('0.9'), taskDefinitions: newer },
+  ],
+  ['new members that the deployed release has started', { deployed: '0.8.0', members: unseen }],
+  ['unreachable members that the deployed release has started', { deployed: '0.8.0', members: unreachable }],
+  ['a hibernated tenant', { deployed: '0.8.0', tenant: { members: {} }, taskDefinitions: newer }],
   [
     'the rollback of its own stack',
-    { deployed: '0.6.0', event: { RequestType: 'Delete', PhysicalResourceId: 'x' } },
+    { deployed: '0.7.0', event: { RequestType: 'Delete', PhysicalResourceId: 'x' } },
   ],
 ])('accepts %s', async (_, deployment) => {
   expect(await deploy(deployment)).toMatchObject({ status: 'SUCCESS' });
 });
 
 test.each([
-  ['stacks of 0.6', { deployed: '0.6.0' }, /runs release 0\.6, .* Deploy release 0\.7 first/],
+  ['stacks of 0.7', { deployed: '0.7.0' }, /runs release 0\.7, .* Deploy release 0\.8 first/],
   [
-    'members from before 0.7 was deployed',
-    { deployed: '0.7.0', taskDefinitions: newer },
+    'members that answer without a release',
+    { deployed: '0.8.0', members: reporting(undefined) },
     /: acme\. .* "nanny fleet patch --version 3\.6"/,
   ],
-  ['members that report an older release', { deployed: '0.8.0', reported: '0.6' }, /: acme\./],
+  ['members that report an older release', { deployed: '0.8.0', members: reporting('0.7') }, /: acme\./],
+  [
+    'new members with an earlier image',
+    { deployed: '0.8.0', members: unseen, taskDefinitions: newer },
+    /: acme\./,
+  ],
+  [
+    'unreachable members with an earlier image',
+    { deployed: '0.8.0', members: unreachable, taskDefinitions: newer },
+    /: acme\./,
+  ],
   ['stacks whose release is unknown', { deployed: 'none' }, /cannot be checked, so nothing was changed/],
 ])('refuses %s', async (_, deployment, reason) => {
   expect(await deploy(deployment)).toMatchObject({ status: 'FAILED', reason: expect.stringMatching(reason) });

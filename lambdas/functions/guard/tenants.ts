@@ -2,9 +2,10 @@ import { withDocsCommand } from '../../../contracts/api/docs.ts';
 import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import { type CellRegistry, isOpen } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
+import { maxTenantsShown, tenantsExist } from '../shared/name-list.ts';
 
+export const tenantGuardType = 'Custom::TenantGuard';
 export const physicalId = 'tenant-guard';
-const maxNamesShown = 5;
 
 interface GuardDeps {
   readonly store: Pick<TenantStore, 'count' | 'list' | 'idsInCell'>;
@@ -15,7 +16,10 @@ interface GuardDeps {
  * Refuses the deletion of the control plane while it has tenants, and an update that would remove the join routes of a
  * cell that is in use.
  */
-export async function guard(event: CustomResourceEvent, deps: GuardDeps): Promise<CustomResourceAnswer> {
+export async function guardTenants(
+  event: CustomResourceEvent,
+  deps: GuardDeps,
+): Promise<CustomResourceAnswer> {
   const done = { status: 'SUCCESS', physicalId } as const;
   if (event.RequestType === 'Update') {
     const absent = String(event.ResourceProperties.CellsWithoutRoutes ?? '').split(',');
@@ -25,7 +29,7 @@ export async function guard(event: CustomResourceEvent, deps: GuardDeps): Promis
   if (event.RequestType !== 'Delete' || event.ResourceProperties.DestroyWithTenants === 'true') return done;
   const [count, { items }] = await Promise.all([
     deps.store.count(),
-    deps.store.list({ limit: maxNamesShown }),
+    deps.store.list({ limit: maxTenantsShown }),
   ]);
   if (count === 0 && items.length === 0) return done;
   return { status: 'FAILED', physicalId, reason: refusal(Math.max(count, items.length), items) };
@@ -46,11 +50,8 @@ async function cellInUse(cellIds: readonly string[], { store, registry }: GuardD
 }
 
 function refusal(count: number, names: readonly string[]): string {
-  const more = count > names.length ? `, and ${count - names.length} more` : '';
-  const who =
-    count === 1 ? `Tenant ${names[0]} exists` : `${count} tenants exist (${names.join(', ')}${more})`;
   return (
-    `${who} in this deployment, so it is not deleted. Delete each one first (nanny delete ${names[0]} --yes; a final backup ` +
+    `${tenantsExist(names, count)} in this deployment, so it is not deleted. Delete each one first (nanny delete ${names[0]} --yes; a final backup ` +
     'is taken), then destroy again. To leave them behind without a control plane: cdk deploy with ' +
     '-c destroyWithTenants=true, then destroy.'
   );

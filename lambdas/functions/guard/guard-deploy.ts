@@ -1,4 +1,5 @@
-import type { CustomResourceAnswer, CustomResourceEvent } from '../model/custom-resource.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 
 /**
  * Answers for a custom resource that may refuse a deploy.
@@ -24,3 +25,9 @@ export async function guardDeploy(
     ? { status: 'SUCCESS', physicalId }
     : { status: 'FAILED', physicalId: currentId, reason };
 }
+
+/** Turns the error of a check into its refusal. */
+export const refuseBecause =
+  (problem: string) =>
+  (error: unknown): string =>
+    `${problem}, so nothing was changed: ${messageOf(error)}`;

@@ -6,7 +6,7 @@ const pollMs = 15_000;
 /** Time that is left for sending the answer to CloudFormation. */
 const responseReserveMs = 30_000;
 
-export interface ReleaseDeps {
+interface WaitDeps {
   /** Ids of the network interfaces that functions of the cell still have. */
   readonly interfaces: () => Promise<readonly string[]>;
   readonly clock: Clock;
@@ -17,9 +17,9 @@ export interface ReleaseDeps {
  * Delays the deletion of the functions' roles until Lambda has deleted the functions' network interfaces. If time runs
  * out, the next resource of the same kind continues the wait (lib/constructs/network-release.ts).
  */
-export async function release(
+export async function waitForInterfaces(
   event: Pick<CustomResourceEvent, 'RequestType'>,
-  { interfaces, clock, deadline }: ReleaseDeps,
+  { interfaces, clock, deadline }: WaitDeps,
 ): Promise<CustomResourceAnswer> {
   const done = { status: 'SUCCESS', physicalId } as const;
   if (event.RequestType !== 'Delete') return done;

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { withDocsCommand } from '../../../contracts/api/docs.ts';
-import { messageOf } from '../../../contracts/lib/errors.ts';
 import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
-import { guardDeploy } from '../../engine/guard-deploy.ts';
 import { cellsOf } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 import type { Team } from '../../model/team.ts';
-import type { ReleaseGuardDeps } from './guard.ts';
+import { nameList } from '../shared/name-list.ts';
+import type { DeploymentReader } from './deployment.ts';
+import { guardDeploy, refuseBecause } from './guard-deploy.ts';
 
 export const teamGuardType = 'Custom::TeamGuard';
 
@@ -28,21 +28,16 @@ const teamsIn = (properties: unknown): Owner[] =>
     prefix: prefix!,
   }));
 
-const maxNamesShown = 8;
-
 /** Refuses a deploy that takes tenants away from their team, whose role and certificates would keep their access. */
 export const guardTeams = (
   event: CustomResourceEvent,
-  deps: ReleaseGuardDeps,
+  deps: DeploymentReader,
 ): Promise<CustomResourceAnswer> =>
   guardDeploy(event, `teams-${fnv1a(String(event.ResourceProperties.Teams))}`, () =>
-    refusalOf(event, deps).catch(
-      (error: unknown) =>
-        `The tenants of the teams cannot be checked, so nothing was changed: ${messageOf(error)}`,
-    ),
+    refusalOf(event, deps).catch(refuseBecause('The tenants of the teams cannot be checked')),
   );
 
-async function refusalOf(event: CustomResourceEvent, deps: ReleaseGuardDeps): Promise<string | undefined> {
+async function refusalOf(event: CustomResourceEvent, deps: DeploymentReader): Promise<string | undefined> {
   if (event.RequestType !== 'Update') return undefined;
   const [before, after] = [teamsIn(event.OldResourceProperties), teamsIn(event.ResourceProperties)];
   const isRenamed = (former: Owner, { name, prefix }: Owner) =>
@@ -62,7 +57,7 @@ async function refusalOf(event: CustomResourceEvent, deps: ReleaseGuardDeps): Pr
   return undefined;
 }
 
-async function allTenants(properties: unknown, { stacks, openTable }: ReleaseGuardDeps): Promise<string[]> {
+async function allTenants(properties: unknown, { stacks, openTable }: DeploymentReader): Promise<string[]> {
   const { ControlPlaneStack, StateStack } = propertiesSchema.parse(properties);
   if ((await stacks.template(ControlPlaneStack)) === undefined) return [];
   const { store, registry } = openTable(await stacks.output(StateStack, 'TableName'));
@@ -71,9 +66,8 @@ async function allTenants(properties: unknown, { stacks, openTable }: ReleaseGua
 }
 
 function refusal({ name }: Owner, tenantIds: readonly string[]): string {
-  const more = tenantIds.length > maxNamesShown ? `, and ${tenantIds.length - maxNamesShown} more` : '';
   return withDocsCommand(
-    `The setting teams would take these tenants away from team ${name}, so nothing was changed: ${tenantIds.slice(0, maxNamesShown).join(', ')}${more}. ` +
+    `The setting teams would take these tenants away from team ${name}, so nothing was changed: ${nameList(tenantIds)}. ` +
       `Keep the team's entry, and delete each tenant (nanny delete ${tenantIds[0]} --yes --wait) or move it to another name first. Then deploy again. See "Remove a team" in docs/guides/teams.md.`,
   );
 }

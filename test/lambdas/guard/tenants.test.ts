@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guard } from '../../../lambdas/functions/guard/guard.ts';
+import { guardTenants } from '../../../lambdas/functions/guard/tenants.ts';
 import type { CellRegistration } from '../../../lambdas/model/cell-registration.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
 import { cell } from '../api/world.ts';
@@ -28,15 +28,15 @@ const tenants = (...names: string[]) => ({
 describe('deleting the control plane', () => {
   test('is refused while it has tenants, and the reason names them and says what to do', async () => {
     const seven = tenants('acme', 'beta', 'gamma', 'delta', 'eps', 'zeta', 'eta');
-    const answer = await guard(event('Delete'), seven);
+    const answer = await guardTenants(event('Delete'), seven);
     expect(answer.status).toBe('FAILED');
     expect(answer.reason).toMatch(/^7 tenants exist \(acme, beta, gamma, delta, eps, and 2 more\)/);
     expect(answer.reason).toMatch(/nanny delete acme --yes.*-c destroyWithTenants=true/);
-    expect((await guard(event('Delete'), tenants('acme'))).reason).toMatch(/^Tenant acme exists/);
+    expect((await guardTenants(event('Delete'), tenants('acme'))).reason).toMatch(/^Tenant acme exists/);
   });
 
   test('proceeds if there are no tenants', async () => {
-    expect(await guard(event('Delete'), tenants())).toMatchObject({ status: 'SUCCESS' });
+    expect(await guardTenants(event('Delete'), tenants())).toMatchObject({ status: 'SUCCESS' });
   });
 
   test('proceeds with destroyWithTenants=true, even if the tenants cannot be counted', async () => {
@@ -48,13 +48,13 @@ describe('deleting the control plane', () => {
         list: () => Promise.reject(),
       },
     };
-    const answer = await guard(event('Delete', { DestroyWithTenants: 'true' }), broken);
+    const answer = await guardTenants(event('Delete', { DestroyWithTenants: 'true' }), broken);
     expect(answer).toMatchObject({ status: 'SUCCESS' });
   });
 });
 
 test.each(['Create', 'Update'])('%s succeeds while there are tenants', async (type) => {
-  expect(await guard(event(type), tenants('acme'))).toMatchObject({ status: 'SUCCESS' });
+  expect(await guardTenants(event(type), tenants('acme'))).toMatchObject({ status: 'SUCCESS' });
 });
 
 describe('removing the join routes of a cell', () => {
@@ -65,13 +65,15 @@ describe('removing the join routes of a cell', () => {
   });
 
   test('is refused while the cell has tenants or takes new ones', async () => {
-    expect((await guard(lowered, tenants('acme'))).reason).toMatch(/c3.*still has tenants, such as acme/);
-    expect((await guard(lowered, withC2(false))).reason).toMatch(
+    expect((await guardTenants(lowered, tenants('acme'))).reason).toMatch(
+      /c3.*still has tenants, such as acme/,
+    );
+    expect((await guardTenants(lowered, withC2(false))).reason).toMatch(
       /still takes new tenants.*c2 to closedCells/,
     );
   });
 
   test('proceeds once the cell is closed and empty', async () => {
-    expect((await guard(lowered, withC2(true))).status).toBe('SUCCESS');
+    expect((await guardTenants(lowered, withC2(true))).status).toBe('SUCCESS');
   });
 });

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { withDocsCommand } from '../../../contracts/api/docs.ts';
-import { messageOf } from '../../../contracts/lib/errors.ts';
-import { guardDeploy } from '../../engine/guard-deploy.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
-import { type GuardedStack, settingsIn, type Template } from './deployed.ts';
+import { type GuardedStack, settingsIn, type Template } from './deployed-settings.ts';
+import type { DeploymentReader } from './deployment.ts';
+import { guardDeploy, refuseBecause } from './guard-deploy.ts';
 
 export const settingsGuardType = 'Custom::PermanentSettingsGuard';
 
@@ -13,10 +13,7 @@ const propertiesSchema = z.object({
   Settings: z.record(z.string(), z.string()),
 });
 
-export interface Stacks {
-  /** Undefined unless the stack has been created. */
-  template(stackName: string): Promise<unknown>;
-}
+export type Stacks = Pick<DeploymentReader['stacks'], 'template'>;
 
 /**
  * Refuses settings that differ from those of the deployed stacks. It does not trust its own previous properties, because
@@ -24,9 +21,7 @@ export interface Stacks {
  */
 export const guardSettings = (event: CustomResourceEvent, stacks: Stacks): Promise<CustomResourceAnswer> =>
   guardDeploy(event, idOf(event.ResourceProperties.Settings ?? {}), () =>
-    refusalOf(event.ResourceProperties, stacks).catch(
-      (error: unknown) => `The deployed settings cannot be read, so nothing was changed: ${messageOf(error)}`,
-    ),
+    refusalOf(event.ResourceProperties, stacks).catch(refuseBecause('The deployed settings cannot be read')),
   );
 
 const idOf = (settings: object): string =>

@@ -1,49 +1,33 @@
 import * as z from 'zod';
 import { withDocsCommand } from '../../../contracts/api/docs.ts';
 import { minorOf } from '../../../contracts/etcd/versions.ts';
-import { messageOf } from '../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { previousRelease, release } from '../../../contracts/release.ts';
 import { hasMoved } from '../../engine/activity-of.ts';
 import { forEachTenant } from '../../engine/each-tenant.ts';
-import { guardDeploy } from '../../engine/guard-deploy.ts';
-import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import type { ApiCell } from '../../model/cell.ts';
-import { type CellRegistry, cellsOf } from '../../model/cell-registration.ts';
+import { cellsOf } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
+import { nameList } from '../shared/name-list.ts';
+import type { DeploymentReader } from './deployment.ts';
+import { guardDeploy, refuseBecause } from './guard-deploy.ts';
 
 export const releaseGuardType = 'Custom::ReleaseGuard';
 
 const propertiesSchema = z.object({ ControlPlaneStack: z.string(), StateStack: z.string() });
-const maxNamesShown = 8;
-
-export interface ReleaseGuardDeps {
-  readonly stacks: {
-    /** Undefined unless the stack has been created. */
-    template(stackName: string): Promise<unknown>;
-    output(stackName: string, name: string): Promise<string>;
-  };
-  openTable(tableName: string): {
-    readonly store: Pick<TenantStore, 'idsInCell' | 'get'>;
-    readonly registry: Pick<CellRegistry, 'list'>;
-  };
-}
 
 /** Refuses a deploy over stacks or members that are older than the previous release. It checks once for each release. */
 export const guardRelease = (
   event: CustomResourceEvent,
-  deps: ReleaseGuardDeps,
+  deps: DeploymentReader,
 ): Promise<CustomResourceAnswer> =>
   guardDeploy(event, `release-${release}`, () =>
-    refusalOf(event.ResourceProperties, deps).catch(
-      (error: unknown) =>
-        `The deployed release cannot be checked, so nothing was changed: ${messageOf(error)}`,
-    ),
+    refusalOf(event.ResourceProperties, deps).catch(refuseBecause('The deployed release cannot be checked')),
   );
 
-async function refusalOf(properties: unknown, deps: ReleaseGuardDeps): Promise<string | undefined> {
+async function refusalOf(properties: unknown, deps: DeploymentReader): Promise<string | undefined> {
   const { ControlPlaneStack, StateStack } = propertiesSchema.parse(properties);
   // This stack is deployed after the functions of all cells, so none of them is older.
   const template = await deps.stacks.template(ControlPlaneStack);
@@ -60,7 +44,7 @@ async function refusalOf(properties: unknown, deps: ReleaseGuardDeps): Promise<s
   for (const cell of cellsOf(await table.registry.list())) {
     const tenants = (await table.store.idsInCell(cell.id)).map((tenantId) => ({ tenantId }));
     await forEachTenant(table, tenants, (tenant) => {
-      if (mayHaveOldMembers(tenant, cell, deployed)) behind.push(tenant);
+      if (mayHaveOldMembers(tenant, cell)) behind.push(tenant);
     });
   }
   return behind.length === 0 ? undefined : refusalFor(behind);
@@ -76,24 +60,24 @@ function releaseIn(template: unknown): string {
 const isTooOld = (other: string): boolean => compareVersions(other, previousRelease) < 0;
 
 /**
- * Nannies report their release from 0.8 on. One that reports none is known to be of release 0.7 if that release has
- * started it, or if a later one has passed this guard. The members of a moved tenant are only stopped.
+ * The record lacks the release of a member that is new or unreachable. Such a member is recent enough if the deployed
+ * release has started it. A hibernated tenant has no members, and those of a moved tenant are only stopped.
  */
-function mayHaveOldMembers(tenant: TenantRecord, { taskDefinitions }: ApiCell, deployed: string): boolean {
+function mayHaveOldMembers(tenant: TenantRecord, { taskDefinitions }: ApiCell): boolean {
   if (hasMoved(tenant)) return false;
   return membersIn(tenant, 'joined', 'learner', 'voting').some(({ seen, made }) => {
     if (seen?.release !== undefined) return isTooOld(seen.release);
-    const isOfDeployed = Object.values(taskDefinitions).some((arn) => arn === made?.taskDefinition);
-    return deployed === previousRelease && !isOfDeployed;
+    // Only nannies before release 0.8 answer without their release.
+    if (seen?.healthy) return true;
+    return !Object.values(taskDefinitions).some((arn) => arn === made?.taskDefinition);
   });
 }
 
 function refusalFor(tenants: readonly TenantRecord[]): string {
   const names = tenants.map(({ tenantId }) => tenantId).sort();
-  const more = names.length > maxNamesShown ? `, and ${names.length - maxNamesShown} more` : '';
   const minors = [...new Set(tenants.map(({ spec }) => minorOf(spec.version)))].sort();
   return withDocsCommand(
-    `Members of these tenants may be older than release ${previousRelease}, so nothing was changed: ${names.slice(0, maxNamesShown).join(', ')}${more}. ` +
+    `Members of these tenants may be older than release ${previousRelease}, so nothing was changed: ${nameList(names)}. ` +
       `Replace them with ${minors.map((minor) => `"nanny fleet patch --version ${minor}"`).join(' and ')}, and deploy again when that is done. See docs/guides/upgrade.md.`,
   );
 }
