@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 const folder = new URL('../.cache/test-results/', import.meta.url);
 
-/** `npm test` and `npm run test:exhaustive` each report the other's tests as skipped. */
+/** The quick and the exhaustive tests each report the other's tests as skipped. */
 function leftToOtherCommand(file, { testResults }) {
-  if (file !== 'quick.json' && file !== 'exhaustive.json') return 0;
+  if (file !== 'quick.json' && !file.startsWith('exhaustive')) return 0;
   const tests = testResults.flatMap(({ assertionResults }) => assertionResults);
   return tests.filter(({ tags }) => tags.includes('exhaustive') === (file === 'quick.json')).length;
 }

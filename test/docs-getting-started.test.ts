@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { allJobs } from './ci/jobs.ts';
 import { commandsOf, mentionsOf, missingFrom, pages, read } from './package/documented/pages.ts';
 import { inCheckout, setUp, steps } from './package/documented/steps.ts';
 import { testedCdk } from './package/tested-cdk.ts';
@@ -22,8 +23,10 @@ describe('the commands that `npm run package:matrix` runs', () => {
     expect(changed.filter(({ substitution }) => substitution === undefined)).toEqual([]);
   });
 
-  it('are run by CI, and start the same local cloud as `npm start`', () => {
-    expect(read('.ci/run')).toMatch(/^ *npm run package:matrix -- --quick$/m);
+  it('are run by CI when their pages change, and start the same local cloud as `npm start`', () => {
+    expect(allJobs().find(({ command }) => command === 'npm run package:matrix -- --quick').paths).toEqual(
+      expect.arrayContaining(['README.md', 'docs/getting-started/']),
+    );
     expect(JSON.parse(read('package.json')).scripts.start).toBe('node bin/nanny.ts local start');
   });
 

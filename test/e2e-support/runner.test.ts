@@ -1,42 +1,33 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { readDurations, recordDurations } from '../e2e/runner/durations.ts';
+import { durationsOf, readDurations, recordDurations } from '../e2e/runner/durations.ts';
 import { imageFor, obstacleTo, readOptions, UsageError } from '../e2e/runner/options.ts';
 import { attemptsOf, report, verdictOf } from '../e2e/runner/results.ts';
-import { budgetSeconds, releaseOnly, sharesOf } from '../e2e/runner/rotation.ts';
 import { schedule } from '../e2e/runner/schedule.ts';
-import { allFeatures, allSuites, describedSuites, fileOf, jobs, journeys } from '../e2e/suites.ts';
+import { allSuites, describedSuites } from '../e2e/suites.ts';
 
 const suites = allSuites();
-const select = (...args) => readOptions(args, suites, () => 0).suites;
+const select = (...args) => readOptions(args, suites).suites;
 const names = (selected) => selected.map(({ name }) => name);
 
 describe('the selection', () => {
-  test('CI covers every main job, with suites that do not need Docker', () => {
-    expect(new Set(select().flatMap(({ proves }) => proves))).toEqual(new Set(jobs));
-    expect(select().filter((suite) => obstacleTo(suite, 'process', true))).toEqual([]);
-  });
-
-  test('CI runs the parts of a journey only in that journey, and a part can also run alone', () => {
-    const parts = Object.values(journeys).flat();
-    expect(select().flatMap((suite) => suite.parts ?? [])).toEqual(parts);
-    expect(names(select()).filter((name) => parts.includes(name))).toEqual([]);
-    expect(select().filter((suite) => !existsSync(fileOf(suite)))).toEqual([]);
-    expect(names(select('journey'))).toEqual(Object.keys(journeys));
+  test('without a selection, the journey runs as in CI, and needs no Docker', () => {
+    expect(readOptions([], suites)).toMatchObject({ suites: [{ name: 'journey' }], thorough: false });
+    expect(obstacleTo(select()[0], 'process', true)).toBeUndefined();
     expect(readOptions(['scale', '--ci-cases'], suites)).toMatchObject({
       suites: [{ name: 'scale' }],
       thorough: false,
     });
   });
 
-  test('CI builds the image for this machine and for arm64, and a run with Docker builds none', () => {
+  test('the suites of the image build it for this machine and for arm64, and a run with Docker builds none', () => {
     const images = (runtime) =>
       new Set(
         suites.filter((suite) => !obstacleTo(suite, runtime, true)).map((suite) => imageFor(suite, runtime)),
       );
-    expect(select().map((suite) => imageFor(suite, 'process'))).toEqual(
+    expect(select('image').map((suite) => imageFor(suite, 'process'))).toEqual(
       expect.arrayContaining(['native', 'arm64']),
     );
     expect(images('runc')).toEqual(new Set(['native']));
@@ -48,19 +39,10 @@ describe('the selection', () => {
     expect(names(suites)).toEqual(expect.arrayContaining(Object.keys(readDurations())));
   });
 
-  test('every suite names the features that it covers, and every feature has a suite', () => {
-    const unnamed = names(suites.filter(({ features }) => features.length === 0));
-    expect(
-      unnamed,
-      `Give each its features in test/e2e/suites.ts, out of: ${allFeatures.join(', ')}`,
-    ).toEqual([]);
-    expect([...new Set(suites.flatMap(({ features }) => features))].sort()).toEqual(allFeatures);
-  });
-
   test('--feature selects the suites of these features with all their cases, in addition to named suites', () => {
     const known = [
       { name: 'a', features: ['backup', 'zones'] },
-      { name: 'b', features: ['dns'], proves: ['create'] },
+      { name: 'b', features: ['dns'] },
       { name: 'c', features: ['space'] },
     ].map((suite) => ({ ...suite, seconds: 1 }));
     const chosen = (...args) => names(readOptions(args, known).suites);
@@ -68,7 +50,6 @@ describe('the selection', () => {
     expect(chosen('--feature', 'space,zones', '--feature', 'backup')).toEqual(['a', 'c']);
     expect(chosen('--feature', 'space', 'b')).toEqual(['b', 'c']);
     expect(readOptions(['--feature', 'dns'], known).thorough).toBe(true);
-    expect(readOptions([], known).thorough).toBe(false);
   });
 
   test.for([2, 4, 6])(
@@ -105,7 +86,6 @@ describe('the selection', () => {
     [['--shard', '1/2', 'kill'], /2 parts, but the number of selected suites is 1/],
     [['--feature', 'backups'], /No suite covers a feature "backups". Features: api, availability, backup,/],
     [['--all', '--feature', 'backup'], /either --all or --feature/],
-    [['--all', '--rotation'], /either --all or --rotation/],
     [['--record-durations', 'kill', '--ci-cases'], /--record-durations needs/],
     [['--record-durations'], /--record-durations needs/],
     [['--record-durations', 'kill', '-t', 'leader'], /--record-durations needs/],
@@ -114,32 +94,6 @@ describe('the selection', () => {
   ])('%j is refused', ([args, message]) => {
     expect(() => select(...args)).toThrow(UsageError);
     expect(() => select(...args)).toThrow(message);
-  });
-});
-
-describe('the rotation', () => {
-  const { length } = sharesOf(suites);
-  const turns = Array.from({ length }, (_, n) => readOptions(['--rotation'], suites, () => 4_711 + n));
-
-  test('over consecutive commits, runs each suite once that is neither in every run nor too long', () => {
-    const everyRun = suites.filter(({ proves }) => proves);
-    const rotated = turns.flatMap((turn) => turn.suites);
-    expect(names([...everyRun, ...rotated, ...releaseOnly(suites)]).sort()).toEqual(names(suites));
-  });
-
-  test('stays within its budget, runs all cases, and names its suites', () => {
-    for (const { suites: share, thorough, notice } of turns) {
-      expect(share.reduce((sum, { seconds }) => sum + seconds, 0)).toBeLessThanOrEqual(budgetSeconds);
-      expect(thorough).toBe(true);
-      for (const { name } of share) expect(notice).toContain(name);
-    }
-  });
-
-  test('leaves out exactly the suites that the manual lists for a release', () => {
-    const [, list] = /run only for a release:(.*?)\n\n/s.exec(
-      readFileSync('docs/development/testing.md', 'utf8'),
-    );
-    expect([...list.matchAll(/`([\w-]+)`/g)].map(([, name]) => name)).toEqual(names(releaseOnly(suites)));
   });
 });
 
@@ -181,7 +135,7 @@ describe('results', () => {
       await run('flaky', true, fail, pass),
       await run('failed', false, fail),
     ];
-    recordDurations(results, file);
+    recordDurations(durationsOf(results), file);
     expect(readDurations(file)).toEqual({ added: 61, failed: 1, flaky: 2, other: 3, passed: 61 });
   });
 

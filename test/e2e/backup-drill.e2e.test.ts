@@ -6,9 +6,9 @@ import { isThorough } from './support/cloud/runtime.ts';
 import { timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad, usualLoad } from './support/load/load.ts';
-import { useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 
 let cloud: TestCloud;
@@ -16,7 +16,7 @@ let load: Load;
 const backups = proving(() => cloud, tenantId);
 
 beforeAll(async () => {
-  cloud = await stage.enter({ spec: { unreachableSeconds: 60 }, ifFirst: { spec: { volume: 'ephemeral' } } });
+  cloud = await stage.enter({ unreachableSeconds: 60, volume: 'ephemeral' });
   load = await startLoad(cloud, tenantId, { perSecond: 50, ...usualLoad });
   expect(await backups.now('backups')).toMatchObject({ state: 'succeeded' });
 });

@@ -17,9 +17,9 @@ import { expectReissued, grantWithKey } from './support/scenarios/leases.ts';
 import { invalidToken, loggedIn } from './support/scenarios/old-token.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
-import { useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 /** Longer than a delta is kept open (5 s). */
 const quietMs = 8_000;
@@ -66,7 +66,7 @@ async function timesOfTasks(taskArns: readonly string[]) {
 const arnsOf = ({ members }: TenantDocument): string[] => members.map(({ taskArn }) => taskArn!);
 
 beforeAll(async () => {
-  cloud = await stage.enter({ spec: { recovery: 'auto' } });
+  cloud = await stage.enter({ recovery: 'auto' });
   await makeUsers(cloud, tenantId);
   await backups.full();
   observer = observeKeys(cloud, tenantId, 'k/');
@@ -249,7 +249,6 @@ test.runIf(isThorough)(
   },
 );
 
-// In CI, the next suite of the journey loses a member.
 test.runIf(isThorough)(
   'a member that is lost after the restores is replaced: the control plane still has access',
   async () => {

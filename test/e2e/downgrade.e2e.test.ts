@@ -7,9 +7,9 @@ import type { Load } from './support/load/load.ts';
 import type { RecoveryTimes } from './support/recovery-times/times.ts';
 import { changingVersions, patientSpec } from './support/scenarios/changing-versions.ts';
 import { expectHealedFirst, namesOf, operating } from './support/scenarios/operating.ts';
-import { judgeLoadIfAlone, useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 
 let cloud: TestCloud;
@@ -19,10 +19,7 @@ const { change, lines, lose } = operating(() => cloud, tenantId);
 const { versions, oneOfTheRest } = changingVersions(() => cloud, tenantId);
 
 beforeAll(async () => {
-  cloud = await stage.enter({
-    spec: patientSpec,
-    ifFirst: { spec: { version: isThorough ? '3.7' : '3.6' } },
-  });
+  cloud = await stage.enter({ version: isThorough ? '3.7' : '3.6', ...patientSpec });
   times = stage.times('patch');
   load = await stage.load();
 });
@@ -96,4 +93,4 @@ test('3.6 → 3.5 in place: same members, same disks', async () => {
   expect(tenant.members.map(({ taskArn }) => taskArn)).toEqual(before.members.map(({ taskArn }) => taskArn));
 });
 
-judgeLoadIfAlone(stage);
+stage.judgeLoad();

@@ -11,9 +11,9 @@ import { calm, type RecoveryTimes } from './support/recovery-times/times.ts';
 import { changingVersions, patientSpec } from './support/scenarios/changing-versions.ts';
 import { expectHealedFirst, namesOf, operating, zonesOf } from './support/scenarios/operating.ts';
 import { makeUsers, readWithEmptyRangeEnd } from './support/scenarios/tenant-users.ts';
-import { judgeLoadIfAlone, useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 
 let cloud: TestCloud;
@@ -49,10 +49,7 @@ async function deployNewerImage(): Promise<void> {
 }
 
 beforeAll(async () => {
-  cloud = await stage.enter({
-    spec: { version: '3.5', ...patientSpec },
-    ifFirst: { cloud: isThorough ? { edit: olderImage } : {} },
-  });
+  cloud = await stage.enter({ version: '3.5', ...patientSpec }, isThorough ? { edit: olderImage } : {});
   if (isThorough) await deployNewerImage();
   times = stage.times('patch');
   load = await stage.load();
@@ -128,7 +125,7 @@ test.runIf(isThorough)(
   },
 );
 
-judgeLoadIfAlone(stage);
+stage.judgeLoad();
 
 test.each(isThorough ? ['3.5', '3.6', '3.7'] : ['3.6'])(
   'on the newest etcd %s, a restricted user reads no other key through an empty range end',

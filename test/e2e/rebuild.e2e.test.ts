@@ -13,10 +13,10 @@ import { startLoad, usualLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
-import { useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
 /** The table is lost or rewound while clients write, and `nanny rebuild` repairs it around the running cluster. */
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 const tenant = operating(() => cloud, tenantId);
 const backups = backingUp(() => cloud, tenantId);
@@ -25,7 +25,7 @@ let cloud: TestCloud;
 let s3: S3Client;
 let described: { Bucket: string; Key: string };
 beforeAll(async () => {
-  cloud = await stage.enter({ spec: { quorumLossConfirmSeconds: 10 } });
+  cloud = await stage.enter({ quorumLossConfirmSeconds: 10 });
   const { url: endpoint, region, credentials, buckets } = cloud.cloud;
   s3 = new S3Client({ endpoint, region, credentials });
   described = { Bucket: [...buckets.keys()][0]!, Key: descriptorKey(tenantId) };

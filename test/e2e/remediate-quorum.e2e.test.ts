@@ -12,9 +12,9 @@ import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
-import type { HistoryEntry } from './support/history/history.ts';
 import { checkHistory } from './support/history/linearizability.ts';
-import { type Load, type LoadReport, startLoad, usualLoad } from './support/load/load.ts';
+import { historyWithout, writesIn } from './support/load/discarded.ts';
+import { type Load, startLoad, usualLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { calm, recoveryTimes } from './support/recovery-times/times.ts';
 import {
@@ -62,14 +62,6 @@ function expectInOrder(lines: readonly string[], patterns: readonly RegExp[]): v
   expect(order).not.toContain(-1);
   expect(order).toEqual(order.toSorted((a, b) => a - b));
 }
-
-/** Numbers of the writes that the old cluster acknowledged after the last revision in the survivor's log. */
-const afterLog = ({ revisions }: LoadReport, saved: number, first: number): number[] =>
-  [...revisions].filter(([, revision]) => revision > saved && revision < first).map(([number]) => number);
-
-/** What remains of a history if everything that was answered after that revision had never happened. */
-const withoutTail = (history: readonly HistoryEntry[], saved: number, first: number): HistoryEntry[] =>
-  history.filter(({ revision = 0 }) => revision <= saved || revision >= first);
 
 describe('two of three members are lost with their disks, policy auto', () => {
   const tenantId = 'alone';
@@ -146,12 +138,13 @@ describe('two of three members are lost with their disks, policy auto', () => {
     const lines = await said(tenantId);
     const saved = revisionIn(lines, /Incarnation 2 begins from revision (\d+)/);
     const first = revisionIn(lines, /revisions continue from (\d+)/);
-    const tail = afterLog(report, saved, first);
+    const discarded = { afterRevision: saved, lastRevision: first - 1 };
+    const tail = writesIn(report, discarded);
     console.log(
       `${report.acknowledged} writes acknowledged, ${report.lost.length} of them lost (${tail.length} were acknowledged after revision ${saved}); no write for ${report.longestGapMs} ms`,
     );
     expect([...report.lost].sort()).toEqual(tail.sort());
-    expect(checkHistory(withoutTail(report.history, saved, first))).toEqual({ linearizable: true });
+    expect(checkHistory(historyWithout(report, discarded))).toEqual({ linearizable: true });
   });
 
   test('the holder of a lease finds out, and its key keeps its TTL', () =>

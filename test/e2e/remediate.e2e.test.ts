@@ -11,9 +11,9 @@ import { until } from './support/cloud/until.ts';
 import type { Load } from './support/load/load.ts';
 import type { RecoveryTimes } from './support/recovery-times/times.ts';
 import { isHealthy } from './support/scenarios/operating.ts';
-import { judgeLoadIfAlone, useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 const unreachableSeconds = 5;
 
@@ -21,7 +21,7 @@ let cloud: TestCloud;
 let load: Load;
 let times: RecoveryTimes<'remediate'>;
 beforeAll(async () => {
-  cloud = await stage.enter({ spec: { unreachableSeconds } });
+  cloud = await stage.enter({ unreachableSeconds });
   load = await stage.load();
   times = stage.times('remediate');
 });
@@ -182,4 +182,4 @@ test.runIf(isThorough)('a leader whose etcd hangs is replaced, although its nann
   expect(await linesAbout(`${victim.name} is leaving`)).toEqual([expect.stringContaining('etcd is ')]);
 });
 
-judgeLoadIfAlone(stage);
+stage.judgeLoad();

@@ -1,11 +1,10 @@
 /** `npm run e2e`: tests against real etcd on the local cloud. `usage` in runner/options.ts describes the options. */
 
-import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { imageVersions, versionsInState } from '../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
-import { recordDurations } from './runner/durations.ts';
+import { durationsOf, recordDurations } from './runner/durations.ts';
 import { earlierPass, saveResult, testedCommit } from './runner/earlier.ts';
 import { buildImages } from './runner/images.ts';
 import {
@@ -18,16 +17,14 @@ import {
   usage,
 } from './runner/options.ts';
 import { attemptsOf, clock, report, type SuiteResult, verdictOf } from './runner/results.ts';
-import { whenOf } from './runner/rotation.ts';
 import { schedule } from './runner/schedule.ts';
-import { root, runSuite } from './runner/vitest.ts';
+import { runSuite } from './runner/vitest.ts';
 import { allSuites, type Suite } from './suites.ts';
 
 const machine = systemMachine(process.env);
 
 try {
-  const options = readOptions(process.argv.slice(2), allSuites(), countCommits);
-  if (options.notice) console.log(options.notice);
+  const options = readOptions(process.argv.slice(2), allSuites());
   if (options.help) console.log(usage);
   else if (options.list) list(options.suites);
   else process.exitCode = (await run(options)) ? 0 : 1;
@@ -39,24 +36,8 @@ try {
 
 function list(suites: readonly Suite[]): void {
   const width = Math.max(...suites.map(({ name }) => name.length));
-  const known = allSuites();
-  for (const suite of suites) {
-    const { name, seconds, features, proves } = suite;
-    const when = whenOf(suite, known).padEnd(12);
-    const jobs = proves ? ` (proves: ${proves.join(', ')})` : '';
-    console.log(
-      `${name.padEnd(width)}  ${clock(seconds).padStart(5)}  ${when}  ${features.join(', ')}${jobs}`,
-    );
-  }
-}
-
-function countCommits(): number {
-  const git = (...args: string[]) => spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout?.trim();
-  if (git('rev-parse', '--is-shallow-repository') !== 'false')
-    throw new UsageError(
-      '--rotation needs the whole Git history. In a shallow clone, run: git fetch --unshallow',
-    );
-  return Number(git('rev-list', '--count', 'HEAD'));
+  for (const { name, seconds, features } of suites)
+    console.log(`${name.padEnd(width)}  ${clock(seconds).padStart(5)}  ${features.join(', ')}`);
 }
 
 /** @returns whether the run has passed */
@@ -83,7 +64,7 @@ async function run(options: Options): Promise<boolean> {
       NANNY_E2E_RUNTIME: runtimeFor(suite, runtime),
       NANNY_E2E_LAUNCH_LIKE: launchLike,
       NANNY_E2E_LIMITS: limits,
-      NANNY_E2E_THOROUGH: String(thorough && suite.parts === undefined),
+      NANNY_E2E_THOROUGH: String(thorough),
       NANNY_E2E_SLOT: String(firstSlot + slot),
     };
     const commit = testedCommit();
@@ -108,8 +89,7 @@ async function run(options: Options): Promise<boolean> {
   await schedule(due, jobs, runWithImage, needsImage);
   const ordered = suites.map(({ name }) => results.get(name)!);
   console.log(`\n${report(ordered, (performance.now() - begin) / 1000, availableParallelism())}`);
-  if (options.recordDurations)
-    recordDurations(ordered.filter((_, index) => suites[index]!.parts === undefined));
+  if (options.recordDurations) recordDurations(durationsOf(ordered));
   const verdicts = ordered.map(verdictOf);
   // A suite that was asked for by name has to run.
   return !verdicts.includes('FAILED') && !(options.named && verdicts.includes('not run'));

@@ -14,9 +14,9 @@ import {
   operating,
   zonesOf,
 } from './support/scenarios/operating.ts';
-import { judgeLoadIfAlone, useStage } from './support/stage.ts';
+import { Stage } from './support/stage.ts';
 
-const stage = useStage();
+const stage = new Stage();
 const { tenantId } = stage;
 
 let cloud: TestCloud;
@@ -227,4 +227,4 @@ describe('three members', () => {
   });
 });
 
-judgeLoadIfAlone(stage);
+stage.judgeLoad();

@@ -1,16 +1,13 @@
-import { globSync, readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { readdirSync } from 'node:fs';
 import { readDurations } from './runner/durations.ts';
 
 /** What the runner needs to know about a suite. */
 export interface Suite {
   readonly name: string;
-  /** The features whose behavior it tests, out of `allFeatures`. `--feature` selects by them. */
+  /** The features whose behavior it tests, out of those in test/ci/features.ts. CI and `--feature` select by them. */
   readonly features: readonly string[];
   /** Its recorded duration with all cases. */
   readonly seconds: number;
-  /** The main jobs that it covers in CI. A suite runs in CI if it has any. */
-  readonly proves?: readonly Job[];
   /** It also needs the second newest etcd release of each minor version. */
   readonly olderEtcd?: true;
   /** Its client is a Go program. */
@@ -33,68 +30,10 @@ export interface Suite {
   readonly busy?: true;
   /** It starts nannies without a local cloud, on fixed addresses, so only one such suite can run at a time. */
   readonly fixedAddresses?: boolean;
-  /** Set for a journey: the suites that it runs. */
-  readonly parts?: readonly string[];
 }
 
-/**
- * Every CI run has to cover each of these with a suite (test/e2e-support/runner.test.ts). The soak test adds an orderly
- * stop and a partition (test/soak/schedule.test.ts).
- */
-export const jobs = [
-  'create',
-  'member replacement',
-  'quorum recovery',
-  'a slow member',
-  'scale',
-  'patch',
-  'downgrade',
-  'backup',
-  'restore to a time',
-  'drill',
-  "the nanny's hash",
-  "etcd's validator",
-  'migration',
-  'an alarm that pages',
-  'pages, events and the availability report',
-  'upgrade from released state',
-  'console',
-  'task limits',
-  'Kubernetes',
-  'undo',
-  'authors',
-  'access control',
-  'client recipes',
-  'etcd users',
-  'rebuild of the table',
-  'restore into another deployment',
-  'Terraform',
-  'the member image',
-  'the arm64 image',
-] as const;
-export type Job = (typeof jobs)[number];
-
-/** The folders of lambdas/features, and names for the other parts of the project. */
-export const allFeatures: readonly string[] = [
-  ...globSync('*/*', { cwd: join(import.meta.dirname, '../../lambdas/features') }).map((path) =>
-    basename(path),
-  ),
-  ...[
-    'api',
-    'cli',
-    'console',
-    'deployment',
-    'engine',
-    'kubernetes',
-    'local-cloud',
-    'nanny',
-    'terraform',
-    'tooling',
-  ],
-].sort();
-
 const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
-  alarms: { features: ['monitoring', 'health', 'status'], proves: ['an alarm that pages'], alone: true },
+  alarms: { features: ['monitoring', 'health', 'status'], alone: true },
   'alarms-cells': { features: ['monitoring'] },
   'alarms-fleet': { features: ['monitoring', 'fleet', 'repair', 'zones'], olderEtcd: true },
   'alarms-sites': { features: ['monitoring', 'rebuild', 'backup'], alone: true },
@@ -106,17 +45,16 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'backup-again': { features: ['backup', 'restore', 'handover', 'deletion'] },
   'backup-clone': { features: ['restore', 'backup', 'restore-source', 'creation'] },
   'backup-disks': { features: ['disks', 'handover', 'worker'] },
-  'backup-drill': { features: ['backup', 'worker'], proves: ['drill'] },
+  'backup-drill': { features: ['backup', 'worker'] },
   'backup-faults': { features: ['backup'] },
   'backup-hibernate': { features: ['handover', 'backup'] },
   'backup-lost': { features: ['handover', 'backup', 'restore-source'] },
   'backup-restore': {
     features: ['restore', 'backup', 'handover', 'worker', 'restore-source'],
-    proves: ['backup', 'restore to a time'],
     containers: 'also',
   },
   'backup-retention': { features: ['backup', 'restore'] },
-  'bad-input': { features: ['api', 'cli'], proves: ['access control'] },
+  'bad-input': { features: ['api', 'cli'] },
   benches: { features: ['tooling'], alone: true, go: true },
   'ca-rollover': { features: ['certificates', 'patch'] },
   'cell-endpoint': { features: ['deployment', 'connection', 'kubernetes'], olderEtcd: true, busy: true },
@@ -125,38 +63,35 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'client-ca': { features: ['certificates'] },
   clients: {
     features: ['connection', 'membership', 'dns'],
-    proves: ['client recipes'],
     busy: true,
     olderEtcd: true,
     go: true,
   },
   connect: { features: ['connection', 'cli'] },
   'connect-json': { features: ['connection', 'cli'] },
-  console: { features: ['console'], proves: ['console'], alone: true },
+  console: { features: ['console'], alone: true },
   'console-actions': { features: ['console'] },
   'console-snapshots': { features: ['console', 'backup'] },
   'console-data': { features: ['console', 'insights'] },
   'container-runtime': {
-    features: ['local-cloud'],
-    proves: ['the member image', 'task limits'],
+    features: ['local-cloud', 'image'],
     containers: 'only',
   },
   crash: { features: ['engine', 'membership', 'deletion', 'creation'], alone: true },
   create: {
     features: ['membership', 'dns', 'deletion', 'creation'],
-    proves: ['create'],
     busy: true,
     containers: 'also',
   },
   'disaster-recovery': { features: ['rebuild', 'restore', 'local-cloud', 'cli'], alone: true },
   documented: { features: ['cli'], olderEtcd: true },
   'double-faults': { features: ['repair', 'handover', 'zones', 'disks', 'dns'] },
-  downgrade: { features: ['patch', 'versions', 'repair'], proves: ['downgrade'] },
+  downgrade: { features: ['patch', 'versions', 'repair'] },
   emulator: { features: ['deployment'] },
   'endpoint-commands': { features: ['connection', 'cli', 'certificates'], olderEtcd: true },
   'endpoint-terraform': { features: ['terraform'], repeatable: true },
   'existing-vpc': { features: ['deployment'] },
-  failover: { features: ['rebuild', 'restore'], proves: ['restore into another deployment'], alone: true },
+  failover: { features: ['rebuild', 'restore'], alone: true },
   'first-create': { features: ['membership', 'dns', 'creation'], olderEtcd: true },
   flags: { features: ['nanny'] },
   fleet: { features: ['fleet', 'patch', 'versions'], olderEtcd: true },
@@ -165,9 +100,13 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'hibernated-alarm': { features: ['backup', 'monitoring'] },
   history: { features: ['insights'] },
   iam: { features: ['deployment'] },
-  image: { features: ['nanny'], proves: ['the member image'], containers: 'only' },
-  'image-arm64': { features: ['nanny'], proves: ['the arm64 image'], arm64Image: true },
+  image: { features: ['nanny', 'image'], containers: 'only' },
+  'image-arm64': { features: ['nanny', 'image'], arm64Image: true },
   import: { features: ['restore', 'worker', 'restore-source'] },
+  journey: {
+    features: ['creation', 'repair', 'handover', 'restore', 'membership', 'patch', 'deletion'],
+    busy: true,
+  },
   kamaji: { features: ['kubernetes', 'connection'] },
   kill: { features: ['health', 'nanny', 'quorum', 'status', 'triage'], containers: 'also' },
   'kube-apiserver': { features: ['kubernetes'], olderEtcd: true },
@@ -179,11 +118,10 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'kubernetes-undo': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-api': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-jobs': { features: ['kubernetes', 'insights'] },
-  'kubernetes-undo-random': { features: ['kubernetes', 'insights'], proves: ['Kubernetes', 'undo'] },
+  'kubernetes-undo-random': { features: ['kubernetes', 'insights'] },
   limits: { features: ['health', 'local-cloud'] },
   maintenance: {
     features: ['nanny', 'consistency', 'space', 'membership', 'handover'],
-    proves: ["etcd's validator"],
     busy: true,
     olderEtcd: true,
     go: true,
@@ -192,14 +130,14 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'member-commands': { features: ['membership', 'repair', 'quorum'] },
   'member-metrics': { features: ['insights', 'space'] },
   migrate: { features: ['migration', 'cli'] },
-  'migrate-brief': { features: ['migration'], proves: ['migration'] },
-  'migrate-tenant': { features: ['migration', 'certificates'], proves: ['migration'], busy: true },
+  'migrate-brief': { features: ['migration'] },
+  'migrate-tenant': { features: ['migration', 'certificates'], busy: true },
   'migrate-aftermath': { features: ['migration', 'certificates'] },
   'migrate-clients': { features: ['migration', 'kubernetes', 'connection'] },
   nanny: { features: ['nanny'] },
-  'nanny-authors': { features: ['nanny', 'backup', 'insights'], proves: ['authors'] },
+  'nanny-authors': { features: ['nanny', 'backup', 'insights'] },
   'nanny-backup': { features: ['nanny', 'backup', 'worker'] },
-  'nanny-contract': { features: ['nanny', 'tooling'], proves: ['member replacement', 'quorum recovery'] },
+  'nanny-contract': { features: ['nanny', 'tooling'] },
   'nanny-hashes': { features: ['nanny', 'consistency'] },
   'nanny-points': { features: ['nanny', 'backup', 'restore'] },
   'nanny-reseed': { features: ['nanny', 'handover', 'worker'] },
@@ -216,12 +154,11 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   overwritten: { features: ['rebuild', 'backup', 'cli'], alone: true },
   // It overloads its tenant for ten minutes.
   overload: { features: ['slowness'], alone: true, go: true },
-  'sampled-hashes': { features: ['nanny', 'consistency'], proves: ["the nanny's hash"] },
-  'slow-members': { features: ['slowness', 'repair'], proves: ['a slow member'] },
+  'sampled-hashes': { features: ['nanny', 'consistency'] },
+  'slow-members': { features: ['slowness', 'repair'] },
   partitions: { features: ['health', 'repair', 'quorum', 'triage'] },
   patch: {
     features: ['membership', 'patch', 'versions'],
-    proves: ['patch'],
     olderEtcd: true,
     containers: 'also',
   },
@@ -232,20 +169,18 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'private-api': { features: ['deployment', 'cli', 'terraform'], go: true },
   prometheus: { features: ['connection', 'monitoring'] },
   'raft-log': { features: ['nanny'], alone: true },
-  rebuild: { features: ['rebuild'], proves: ['rebuild of the table'] },
+  rebuild: { features: ['rebuild'] },
   'released-state': {
     features: ['deployment'],
-    proves: ['upgrade from released state'],
     busy: true,
     olderEtcd: true,
   },
   remediate: {
     features: ['repair', 'health', 'membership', 'quorum', 'triage'],
-    proves: ['member replacement'],
   },
   'remediate-corrupt': { features: ['consistency', 'repair', 'health', 'backup'], busy: true },
   'remediate-fleet': { features: ['repair', 'membership', 'triage'], alone: true },
-  'remediate-quorum': { features: ['handover', 'repair'], proves: ['quorum recovery'], busy: true },
+  'remediate-quorum': { features: ['handover', 'repair'], busy: true },
   'remediate-space': { features: ['space', 'operations', 'repair'] },
   'remediate-zones': { features: ['zones', 'repair'], containers: 'also' },
   renewal: { features: ['certificates', 'kubernetes', 'api', 'deployment'] },
@@ -254,7 +189,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'restore-behind': { features: ['restore', 'restore-source', 'backup'] },
   rewound: { features: ['rebuild', 'handover', 'deletion'] },
   's3-server': { features: ['nanny', 'backup', 'rebuild'] },
-  scale: { features: ['membership', 'dns', 'cancellation'], proves: ['scale'] },
+  scale: { features: ['membership', 'dns', 'cancellation'] },
   scripts: { features: ['tooling'] },
   'slow-control-plane': { features: ['engine', 'health', 'monitoring', 'status', 'triage'] },
   takeover: { features: ['deployment'], alone: true },
@@ -265,13 +200,12 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'takeover-versions': { features: ['deployment', 'versions', 'fleet', 'patch'], alone: true },
   teams: { features: ['teams', 'usage', 'api', 'deletion'] },
   'tenant-as-code': { features: ['deployment', 'certificates'] },
-  terraform: { features: ['terraform'], proves: ['Terraform'], repeatable: true, go: true },
+  terraform: { features: ['terraform'], repeatable: true, go: true },
   unattended: {
     features: ['notification', 'availability', 'monitoring', 'backup'],
-    proves: ['pages, events and the availability report'],
   },
   undo: { features: ['insights', 'cli'] },
-  users: { features: ['users', 'connection'], proves: ['etcd users'] },
+  users: { features: ['users', 'connection'] },
   'users-clients': { features: ['users', 'connection', 'kubernetes'] },
   vault: { features: ['connection', 'handover'] },
   'vault-restore': { features: ['connection', 'restore', 'handover'] },
@@ -279,12 +213,6 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'zone-slow': { features: ['zones', 'slowness', 'repair'], busy: true },
   'zone-outage': { features: ['zones', 'repair', 'triage'], busy: true },
 };
-
-/** In CI, these suites run in this order on one tenant. Each journey has a file in journeys/. */
-export const journeys = {
-  'journey-members': ['patch', 'scale', 'remediate', 'downgrade'],
-  'journey-backups': ['backup-restore', 'rebuild', 'backup-drill'],
-} as const;
 
 export const suiteSuffix = '.e2e.test.ts';
 
@@ -310,29 +238,4 @@ export function allSuites(): Suite[] {
     }));
 }
 
-/** The journeys whose parts are all among these suites. */
-export function journeysOf(suites: readonly Suite[]): Suite[] {
-  return Object.entries(journeys).flatMap(([name, names]) => {
-    const parts = names.flatMap((part) => suites.filter((suite) => suite.name === part));
-    if (parts.length < names.length) return [];
-    return {
-      name,
-      parts: names,
-      busy: true,
-      features: [...new Set(parts.flatMap(({ features }) => features))],
-      proves: parts.flatMap(({ proves = [] }) => proves),
-      seconds: parts.reduce((sum, { seconds }) => sum + seconds, 0),
-      ...(parts.some(({ olderEtcd }) => olderEtcd) && { olderEtcd: true }),
-    };
-  });
-}
-
-/** What every CI run has: the suites that prove a job, with journeys instead of their parts. */
-export function suitesOfCi(suites: readonly Suite[]): Suite[] {
-  const whole = journeysOf(suites);
-  const isPart = ({ name }: Suite) => whole.some(({ parts }) => parts?.includes(name));
-  return [...whole, ...suites.filter((suite) => suite.proves !== undefined && !isPart(suite))];
-}
-
-export const fileOf = ({ name, parts }: Suite): string =>
-  `test/e2e/${parts ? 'journeys/' : ''}${name}${suiteSuffix}`;
+export const fileOf = ({ name }: Suite): string => `test/e2e/${name}${suiteSuffix}`;

@@ -87,8 +87,9 @@ export const faults: Readonly<Record<string, Fault>> = {
   'restore-understates-the-discarded-writes': {
     file: 'lambdas/features/4-lifecycle/handover/plan/discarded.ts',
     change: ['    revisions,\n    since:', '    revisions: 0,\n    since:'],
-    suite: 'kube-apiserver',
-    caughtBy: 'restore in place',
+    suite: 'journey',
+    after: 'a restore to a time',
+    caughtBy: 'only the writes after the time of the restore are lost',
     error: /to be less than or equal to 0/,
   },
   'rebuild-omits-the-timeline': {

@@ -71,6 +71,7 @@ test('every page and section that the sources name is in the package', () => {
   const folders = [
     'bin',
     'cli',
+    'client',
     'console',
     'contracts',
     'lambdas',

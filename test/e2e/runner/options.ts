@@ -2,21 +2,18 @@ import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
 import { limitModes } from '../../../local/processes/limiter.ts';
 import { runtimeNames } from '../../../local/runtime/runtimes.ts';
-import { allFeatures, journeysOf, type Suite, suiteSuffix, suitesOfCi } from '../suites.ts';
+import { type Suite, suiteSuffix } from '../suites.ts';
 import type { ImageKind } from './images.ts';
-import { shareFor } from './rotation.ts';
 import { shardsOf } from './schedule.ts';
 
 export const usage = `Usage: npm run e2e -- [suite ...] [options]
 
 Runs tests against real etcd on the local cloud, and ends with a table of results and times.
-Without arguments it runs the suites and journeys of every CI run. A name selects that suite and
-those that begin with "<name>-". A file name selects one suite. Suites that are named run all their
-cases, and journeys always run CI's.
+A name selects that suite and those that begin with "<name>-". A file name selects one suite.
+Without a selection it runs the journey, which is part of every CI run.
 
-  --all                   every suite, with all its cases
-  --feature A,B           the suites that cover one of these features, with all their cases
-  --rotation              the share of the other suites that CI runs for this commit
+  --all                   every suite
+  --feature A,B           the suites that cover one of these features
   --ci-cases              only the cases and the load that the selected suites have in CI
   --shard I/N             only the I-th of N parts of the selection, which take about equally long
   --record-durations      write the times of the suites that pass to test/e2e/durations.json
@@ -24,7 +21,7 @@ cases, and journeys always run CI's.
   --jobs N                how many suites run at once: 1 (default) or 2
   --bail                  end a suite at its first failed test
   --retry                 --bail, then repeat a suite whose failure says nothing about data or guarantees
-  --list                  print each selected suite's duration, turn in CI and features, and exit
+  --list                  print each selected suite's duration and features, and exit
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate
   --limits WHICH          the task limits to enforce: none, memory or memory-and-cpu
@@ -37,8 +34,6 @@ export interface Options {
   /** Whether suites run all their cases, or only those for CI. */
   readonly thorough: boolean;
   readonly named: boolean;
-  /** Says which suites were selected, if the arguments do not. */
-  readonly notice: string | undefined;
   readonly resume: boolean;
   readonly recordDurations: boolean;
   readonly bail: boolean;
@@ -52,15 +47,8 @@ export interface Options {
   readonly limits: string | undefined;
 }
 
-/**
- * @param countCommits gives the number of commits in the history of the checkout
- * @throws UsageError
- */
-export function readOptions(
-  args: readonly string[],
-  known: readonly Suite[],
-  countCommits: () => number,
-): Options {
+/** @throws UsageError */
+export function readOptions(args: readonly string[], known: readonly Suite[]): Options {
   const { values, positionals } = parse(args);
   const { runtime, 'launch-like': launchLike, limits, jobs } = values;
   if (!runtimeNames.some((name) => name === runtime))
@@ -69,8 +57,7 @@ export function readOptions(
   if (limits !== undefined && !limitModes.some((mode) => mode === limits))
     throw new UsageError(`--limits must be one of ${limitModes.join(', ')}.`);
   if (!['1', '2'].includes(jobs)) throw new UsageError('--jobs must be 1 or 2.');
-  const share = values.rotation ? shareFor(countCommits(), known) : undefined;
-  const wanted = wantedSuites(known, { ...values, names: positionals, share: share?.suites });
+  const wanted = wantedSuites(known, { ...values, names: positionals });
   const thorough = wanted.length > 0 && !values['ci-cases'];
   const isUsualRun = thorough && runtime === 'process' && !(values.testNamePattern ?? launchLike ?? limits);
   if (values['record-durations'] && !isUsualRun)
@@ -78,10 +65,9 @@ export function readOptions(
       '--record-durations needs --all, --feature or the names of suites, and none of -t, --ci-cases, --runtime, --launch-like and --limits.',
     );
   return {
-    suites: shardOf(wanted.length > 0 ? wanted : suitesOfCi(known), values.shard),
+    suites: shardOf(wanted.length > 0 ? wanted : matching('journey', known), values.shard),
     thorough,
-    named: positionals.length > 0 || values.rotation,
-    notice: share?.notice,
+    named: positionals.length > 0,
     resume: values.resume,
     recordDurations: values['record-durations'],
     bail: values.bail || values.retry,
@@ -99,24 +85,17 @@ export function readOptions(
 /** The suites that the arguments ask for, each once. */
 function wantedSuites(
   known: readonly Suite[],
-  {
-    all,
-    names,
-    feature,
-    share,
-  }: { all: boolean; names: string[]; feature: string[]; share: Suite[] | undefined },
+  { all, names, feature }: { all: boolean; names: string[]; feature: string[] },
 ): Suite[] {
   const features = feature.flatMap((list) => list.split(','));
   if (all && names.length > 0) throw new UsageError('Give either --all or the names of suites.');
   if (all && features.length > 0) throw new UsageError('Give either --all or --feature.');
-  if (all && share) throw new UsageError('Give either --all or --rotation.');
-  const runnable = [...known, ...journeysOf(known)];
   const wanted = new Set([
-    ...(all ? known : (share ?? [])),
-    ...names.flatMap((name) => matching(name, runnable)),
+    ...(all ? known : []),
+    ...names.flatMap((name) => matching(name, known)),
     ...features.flatMap((name) => covering(name, known)),
   ]);
-  return runnable.filter((suite) => wanted.has(suite));
+  return known.filter((suite) => wanted.has(suite));
 }
 
 function parse(args: readonly string[]) {
@@ -127,7 +106,6 @@ function parse(args: readonly string[]) {
       allowPositionals: true,
       options: {
         all: flag,
-        rotation: flag,
         'ci-cases': flag,
         resume: flag,
         bail: flag,
@@ -162,7 +140,8 @@ function matching(given: string, known: readonly Suite[]): Suite[] {
 function covering(feature: string, known: readonly Suite[]): Suite[] {
   const found = known.filter(({ features }) => features.includes(feature));
   if (found.length > 0) return found;
-  throw new UsageError(`No suite covers a feature "${feature}". Features: ${allFeatures.join(', ')}.`);
+  const covered = [...new Set(known.flatMap(({ features }) => features))].sort();
+  throw new UsageError(`No suite covers a feature "${feature}". Features: ${covered.join(', ')}.`);
 }
 
 function shardOf(suites: readonly Suite[], shard: string): Suite[] {

@@ -18,7 +18,7 @@ export const slot = z.coerce
   .default(0)
   .parse(process.env.NANNY_E2E_SLOT);
 
-/** True if the run names its suites or has `--all`. Otherwise, as in CI, some suites run only part of their cases. */
+/** False with `--ci-cases`, as in CI, where some suites run only part of their cases. */
 export const isThorough = process.env.NANNY_E2E_THOROUGH === 'true';
 
 /**
