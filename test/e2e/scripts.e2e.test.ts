@@ -10,7 +10,6 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseDocument } from '../../local/aws/policy-document.ts';
 import { Iam } from '../../local/iam/iam.ts';
-import { allSuites } from './suites.ts';
 import { repoDir } from './support/cloud/cloud.ts';
 import { scenarios } from './support/recovery-times/scenarios.ts';
 import { labelsOf } from './support/recovery-times/wording.ts';
@@ -54,13 +53,12 @@ test('npm run recovery-times writes the times of a measured suite into the page,
   expect(page).toContain(`| ${gapLabels.restore} |`);
 });
 
-test('npm run iam:used adds a permission from one suite, and replaces the record only from a full run', async () => {
-  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('No suite has passed'));
+test('npm run iam:used adds a permission from one suite, and removes one after the suites that could use it', async () => {
   const { beginSuite, notePermissions } = await import(join(copy, 'test/e2e/support/cloud/permissions.ts'));
   const { saveResult } = await import(join(copy, 'test/e2e/runner/earlier.ts'));
   const { isUnedited, readUsed, writeUsed } = await import(join(copy, 'test/lib/permissions/record.ts'));
   const before = readUsed();
-  const [suite = '', ...others] = allSuites().map(({ name }) => name);
+  const suite = 'kill';
   const pass = (name: string, settings: object, failures: string[] = []) =>
     saveResult(
       { name, attempts: [{ passed: 1, skipped: 0, failures, seconds: 1 }] },
@@ -82,28 +80,23 @@ test('npm run iam:used adds a permission from one suite, and replaces the record
   const [added = '', ...known] = Object.keys(before);
   writeUsed(Object.fromEntries(known.map((name) => [name, before[name]])));
   pass(suite, { thorough: true }, ['a test']);
-  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('No suite has passed'));
-  pass(suite, { thorough: true });
+  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('Granted, but not recorded as used'));
+  pass(suite, { thorough: false });
   expect((await npmRun('iam:used')).stdout).toContain(`Added: ${added}`);
   expect([readUsed(), isUnedited()]).toEqual([{ ...before, [added]: [suite] }, true]);
 
   writeFileSync(join(copy, 'test/lib/permissions/used.json'), JSON.stringify({ ...before, [added]: [] }));
   await expect(npmRun('iam:used')).rejects.toMatchObject(failure('does not match its checksum'));
-  writeUsed(before);
 
-  for (const name of others) pass(name, { thorough: true });
-  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('Granted, but not recorded as used'));
-  expect(readUsed()).toEqual(before);
-
-  notePermissions({ rights, denials: [] });
+  const gone = 'ApiRole Gone s3:GetObject *';
+  writeUsed({ ...before, [gone]: [suite] });
+  const asksForTheSuite = failure(`Run these suites first: npm run e2e -- ${suite}.e2e.test.ts`);
   pass(suite, { thorough: true, pattern: 'one case' });
-  expect((await npmRun('iam:used')).stdout).toContain(`have not passed with all of their cases: ${suite}.`);
-  expect(readUsed()).toEqual(before);
-
+  await expect(npmRun('iam:used')).rejects.toMatchObject(asksForTheSuite);
   pass(suite, { thorough: true });
-  await npmRun('iam:used');
-  expect(readUsed()).toEqual(Object.fromEntries(Object.keys(before).map((name) => [name, [suite]])));
-  expect(isUnedited()).toBe(true);
+  notePermissions({ rights, denials: [] });
+  expect((await npmRun('iam:used')).stdout).toContain(`Removed: ${gone}`);
+  expect([Object.keys(readUsed()), isUnedited()]).toEqual([Object.keys(before), true]);
 });
 
 test('npm run iam:replay confirms a sound policy, and catches one that only the local cloud accepts', async () => {

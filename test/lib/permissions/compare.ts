@@ -56,29 +56,13 @@ const covers = (entry: UnusedPermissions, right: Permission): boolean =>
 const label = ({ sid, roles = ['any role'], actions = [] }: UnusedPermissions): string =>
   [sid, ...actions, `of ${roles.join(', ')}`].join(' ');
 
-/**
- * Adds the permissions that these suites used and the record lacks, each with up to three of its suites. Other entries
- * stay as they are, because a suite that did not run may need them.
- */
-export function addUsed(
-  before: UsedPermissions,
-  suites: ReadonlyMap<string, readonly Permission[]>,
-): UsedPermissions {
-  const users = new Map<string, Set<string>>();
-  for (const [suite, permissions] of suites)
-    for (const name of permissions.map(permissionName))
-      users.set(name, (users.get(name) ?? new Set()).add(suite));
-  const added = Object.fromEntries([...users].map(([name, by]) => [name, [...by].sort().slice(0, 3)]));
-  return Object.fromEntries(Object.entries({ ...added, ...before }).sort(([a], [b]) => (a < b ? -1 : 1)));
-}
-
 const advice: Readonly<Record<keyof Comparison, string>> = {
   unexplained:
     'Granted, but not recorded as used. Run one suite that makes the call, with "npm run e2e -- <suite>", and then "npm run iam:used". ' +
     'If no suite can make it, give the reason in test/lib/permissions/unused.ts:',
   missing:
-    'Recorded as used, but not granted. Only a full run shows that no suite needs it any more: ' +
-    'run "npm run e2e -- --all", and then "npm run iam:used":',
+    'Recorded as used, but not granted. "npm run iam:used" names the suites that could use it, and removes it ' +
+    'when they have passed without it:',
   stale: 'These reasons are no longer needed. Remove them from test/lib/permissions/unused.ts:',
 };
 

@@ -2,10 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { addUsed, comparePermissions, problemsOf, type UsedPermissions } from '../permissions/compare.ts';
+import { comparePermissions, problemsOf, type UsedPermissions } from '../permissions/compare.ts';
 import { isUnedited, readUsed, writeUsed } from '../permissions/record.ts';
 import { permissionsOf } from '../permissions/templates.ts';
 import { unusedPermissions } from '../permissions/unused.ts';
+import { couldUse, updated } from '../permissions/update.ts';
 import { localContext, synthesize } from '../synth.ts';
 
 const used = readUsed();
@@ -78,21 +79,40 @@ describe('the comparison', () => {
     ).toEqual(['R S a:Undo *']);
   });
 
-  it('asks for one suite after an addition, and for all suites after a removal', () => {
+  it('asks for one suite after an addition, and for the suites that could use it after a removal', () => {
     expect(problemsOf(comparePermissions([right('New')], {}, []))).toEqual([
       expect.stringMatching(/Run one suite .*"npm run iam:used".*\n {2}R New a:Do \*$/),
     ]);
     expect(problemsOf(comparePermissions([], names('Old'), []))).toEqual([
-      expect.stringMatching(/"npm run e2e -- --all".*\n {2}R Old a:Do \*$/),
+      expect.stringMatching(/names the suites that could use it.*\n {2}R Old a:Do \*$/),
+    ]);
+  });
+});
+
+describe('an update of the record', () => {
+  const suites = ['a', 'b', 'c', 'd', 'iam', 'journey'];
+  const pass = (suite, permissions = [], isComplete = true) => ({ suite, permissions, isComplete });
+
+  it('adds the permissions of a suite, and keeps those of suites that have not run', () => {
+    const after = updated({ A: ['b'], C: ['c'] }, [pass('a', ['A', 'B'], false)], suites);
+    expect(Object.entries(after)).toEqual([
+      ['A', ['a', 'b']],
+      ['B', ['a']],
+      ['C', ['c']],
     ]);
   });
 
-  it('adds the new permissions of a suite, and changes no other entry', () => {
-    const before = { 'R A a:Do *': ['kill'], 'R C a:Do *': ['create'] };
-    expect(Object.entries(addUsed(before, new Map([['create', [right('A'), right('B')]]])))).toEqual([
-      ['R A a:Do *', ['kill']],
-      ['R B a:Do *', ['create']],
-      ['R C a:Do *', ['create']],
-    ]);
+  it('removes a permission only when all of its suites have passed without it, with all their cases', () => {
+    const after = (...passes) => updated({ A: ['a', 'b'] }, passes, suites);
+    expect(after(pass('a'))).toEqual({ A: ['a', 'b'] });
+    expect(after(pass('a'), pass('b', [], false))).toEqual({ A: ['a', 'b'] });
+    expect(after(pass('a'), pass('b'), pass('c', ['A']))).toEqual({ A: ['c'] });
+    expect(after(pass('a'), pass('b'))).toEqual({});
+  });
+
+  it('also asks for the broad suites if the record may lack a suite, or names one that is gone', () => {
+    expect(couldUse(['a', 'b', 'c'], suites)).toEqual(['a', 'b', 'c', 'iam', 'journey']);
+    expect(couldUse(['gone'], suites)).toEqual(['iam', 'journey']);
+    expect(updated({ A: ['gone'] }, [pass('iam')], suites)).toEqual({ A: ['gone'] });
   });
 });
