@@ -3,7 +3,7 @@ import type { UsedPermissions } from './compare.ts';
 
 /** The record names at most this many suites for each permission. */
 const maxRecorded = 3;
-/** Between them, these call every function. They stand in for the suites that the record may have omitted. */
+/** These make a wide range of calls. They stand in for the suites that the record may have omitted. */
 const broadSuites = ['iam', 'journey'];
 
 /** A suite that has passed. */

@@ -103,11 +103,11 @@ describe('an update of the record', () => {
   });
 
   it('removes a permission only when all of its suites have passed without it, with all their cases', () => {
-    const after = (...passes) => updated({ A: ['a', 'b'] }, passes, suites);
-    expect(after(pass('a'))).toEqual({ A: ['a', 'b'] });
-    expect(after(pass('a'), pass('b', [], false))).toEqual({ A: ['a', 'b'] });
-    expect(after(pass('a'), pass('b'), pass('c', ['A']))).toEqual({ A: ['c'] });
-    expect(after(pass('a'), pass('b'))).toEqual({});
+    const record = (...passes) => updated({ A: ['a', 'b'] }, passes, suites);
+    expect(record(pass('a'))).toEqual({ A: ['a', 'b'] });
+    expect(record(pass('a'), pass('b', [], false))).toEqual({ A: ['a', 'b'] });
+    expect(record(pass('a'), pass('b'), pass('c', ['A']))).toEqual({ A: ['c'] });
+    expect(record(pass('a'), pass('b'))).toEqual({});
   });
 
   it('also asks for the broad suites if the record may lack a suite, or names one that is gone', () => {
