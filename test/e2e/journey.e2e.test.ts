@@ -1,7 +1,7 @@
 /** Every CI run takes one tenant through the main jobs, while the same clients write and read. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Discarded } from '../../lambdas/model/discarded.ts';
+import type { Discarded } from '../../contracts/api/restore/discarded.ts';
 import type { TestCloud } from './support/cloud/cloud.ts';
 import { etcdWitness, isWhole } from './support/cloud/etcd-truth.ts';
 import { everythingGone } from './support/cloud/gone.ts';

@@ -7,7 +7,7 @@ import { membersAtPeerPort } from '../../../../node-image/src/etcd/peer-port.ts'
 import { goAlone } from '../../../../node-image/src/member/alone.ts';
 import type { Observation } from '../../../../node-image/src/observe/observer.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
-import type { EtcdCommand } from '../../../../node-image/src/process/supervisor.ts';
+import type { EtcdCommand } from '../../../../node-image/src/process/command.ts';
 
 const ownUrl = 'https://10.0.0.1:2379';
 const entry = (etcdId: string, clientUrls: string[] = []): MemberSeen => ({
