@@ -6,7 +6,7 @@ import { maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';
-import { type Mistake, maxSpecBytes, type Step } from './plan.ts';
+import { type Mistake, maxSpecBytes, type PlannedChange } from './plan.ts';
 import type { Stated } from './read.ts';
 
 export type Verdict = Answer<'DryRun'>['changes'][number];
@@ -18,7 +18,7 @@ export type Verdict = Answer<'DryRun'>['changes'][number];
 export async function verdictsOn(
   { progress }: Pick<JobContext, 'progress'>,
   api: Api,
-  steps: readonly Step[],
+  steps: readonly PlannedChange[],
 ): Promise<Verdict[]> {
   const verdicts: Verdict[] = [];
   let earlier: Answer<'DryRun'>['sum'] | undefined;
@@ -42,7 +42,7 @@ export async function verdictsOn(
   return verdicts;
 }
 
-const changeOf = ({ tenantId, action, requests: [spec = {}, laterSpec] }: Step) => ({
+const changeOf = ({ tenantId, action, requests: [spec = {}, laterSpec] }: PlannedChange) => ({
   tenantId,
   action: action === 'create' ? ('create' as const) : ('change' as const),
   spec,
@@ -65,7 +65,7 @@ function inBatches<T>(changes: readonly T[]): T[][] {
 }
 
 /** Release 0.7 tells only whether the last tenant of a name has moved. */
-async function verdictOnName(api: Api, { tenantId, action }: Step): Promise<Verdict> {
+async function verdictOnName(api: Api, { tenantId, action }: PlannedChange): Promise<Verdict> {
   if (action !== 'create') return { tenantId };
   const movedTo = await api
     .call(routes.getTenant({ tenantId }))

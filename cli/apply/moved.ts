@@ -2,7 +2,7 @@ import type { TenantDocument } from '../../client/api/documents.ts';
 import { describeSuccessor, successorOf } from '../../contracts/api/migration/departure.ts';
 import { CliError } from '../system/errors.ts';
 import type { Verdict } from './dry-run.ts';
-import type { Step } from './plan.ts';
+import type { PlannedChange } from './plan.ts';
 
 /**
  * A file that still names a moved tenant would change the stopped one, or create an empty one.
@@ -10,7 +10,7 @@ import type { Step } from './plan.ts';
  * @throws CliError
  */
 export function checkMoved(
-  steps: readonly Step[],
+  steps: readonly PlannedChange[],
   tenants: ReadonlyMap<string, TenantDocument>,
   verdicts: readonly Verdict[],
 ): string[] {

@@ -18,7 +18,7 @@ export interface FieldChange {
 }
 
 /** The planned change for one tenant. */
-export interface Step {
+export interface PlannedChange {
   readonly tenantId: string;
   readonly action: 'create' | 'change' | 'none';
   readonly changes: readonly FieldChange[];
@@ -38,7 +38,7 @@ export interface Mistake {
 }
 
 export interface ApplyPlan {
-  readonly steps: readonly Step[];
+  readonly steps: readonly PlannedChange[];
   /** Tenants that no file names. */
   readonly others: readonly string[];
   readonly mistakes: readonly Mistake[];
@@ -61,7 +61,7 @@ export function planApply(
   const mistakes: Mistake[] = [];
   const versions: string[] = [];
   const declared = new Map<string, SpecInput>();
-  const steps = stated.map((entry): Step => {
+  const steps = stated.map((entry): PlannedChange => {
     const { tenantId, spec: raw } = entry;
     const note = (reason: FieldProblem) => mistakes.push({ entry, code: 'invalid-request', reason });
     const { input, problems } = readDeclared(raw, catalog);

@@ -44,7 +44,7 @@ function likelyCause(text: string): string {
   return text.includes('\u00a0') ? ' The file has non-breaking spaces: replace them with ordinary ones.' : '';
 }
 
-interface Place {
+interface Nesting {
   readonly depth: number;
   /** The outermost alias that has led here. */
   readonly alias?: Alias;
@@ -53,7 +53,7 @@ interface Place {
 }
 
 /** `null` and `~` stay null, so that validation reports them. An empty value is an empty string. */
-const scalarValue = ({ value, source }: Scalar, { asWritten }: Place): unknown =>
+const scalarValue = ({ value, source }: Scalar, { asWritten }: Nesting): unknown =>
   asWritten && (value !== null || source === '') ? source : value;
 
 class Converter {
@@ -78,7 +78,7 @@ class Converter {
     throw new CliError(`${this.#lineOf(node)}: ${why}`);
   }
 
-  #value(node: unknown, place: Place): unknown {
+  #value(node: unknown, place: Nesting): unknown {
     if (isAlias(node)) return this.#value(this.#target(node), { ...place, alias: place.alias ?? node });
     if (!isScalar(node) && !isMap(node) && !isSeq(node)) return null;
     if (place.alias) this.#count(place.alias, isScalar(node) ? (node.source?.length ?? 0) : 0);
@@ -109,7 +109,7 @@ class Converter {
   }
 
   /** A map's own keys take precedence over merged ones, and earlier merged ones over later ones (yaml.org/type/merge.html). */
-  #map(map: YAMLMap, place: Place): object {
+  #map(map: YAMLMap, place: Nesting): object {
     const own = new Map<string, unknown>();
     const merged: [string, unknown][][] = [];
     for (const { key, value } of map.items) {
@@ -125,7 +125,7 @@ class Converter {
     return Object.fromEntries(own);
   }
 
-  #field(name: string, node: unknown, place: Place): unknown {
+  #field(name: string, node: unknown, place: Nesting): unknown {
     const value = this.#value(node, {
       ...place,
       asWritten: place.asWritten || ['version', 'labels'].includes(name),
@@ -134,7 +134,7 @@ class Converter {
     return name === 'labels' && value === '' ? null : value;
   }
 
-  #merged(key: Node, value: unknown, place: Place): [string, unknown][] {
+  #merged(key: Node, value: unknown, place: Nesting): [string, unknown][] {
     return [this.#value(value, place)]
       .flat()
       .flatMap((source) =>

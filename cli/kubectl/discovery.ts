@@ -1,5 +1,5 @@
 import { groupOf } from '../data/kubernetes/resources.ts';
-import { type ApiResource, byPriority, versionOf } from './catalog.ts';
+import { type ApiResource, byPriority, versionPartOf } from './catalog.ts';
 
 /** The documents from which clients learn the resources, by path (https://kubernetes.io/docs/concepts/overview/kubernetes-api/#unaggregated-discovery). */
 export function discoveryOf(resources: readonly ApiResource[]): Map<string, object> {
@@ -9,7 +9,7 @@ export function discoveryOf(resources: readonly ApiResource[]): Map<string, obje
     .map(([name, apiVersions]) => {
       const versions = apiVersions
         .sort(byPriority)
-        .map((groupVersion) => ({ groupVersion, version: versionOf(groupVersion) }));
+        .map((groupVersion) => ({ groupVersion, version: versionPartOf(groupVersion) }));
       return { name, versions, preferredVersion: versions[0] };
     });
   const documents = new Map<string, object>([

@@ -34,9 +34,9 @@ const builtInFields: Readonly<Record<string, Fields>> = {
   resourceslices: plain('spec.nodeName', 'spec.driver'),
 };
 
-function readersOf({ stored, definition }: ApiResource): Map<string, (item: Item) => unknown> {
+function readersOf({ storageName, definition }: ApiResource): Map<string, (item: Item) => unknown> {
   const custom = listAt(definition, 'selectableFields').map((field) => `${at(field, 'jsonPath')}`.slice(1));
-  const fields = Object.entries(builtInFields[stored] ?? plain(...custom));
+  const fields = Object.entries(builtInFields[storageName] ?? plain(...custom));
   return new Map<string, (item: Item) => unknown>([
     // The key has both, so an unreadable object does not keep another one from being selected by name.
     ['metadata.name', ({ entry }) => Buffer.from(entry.name, 'latin1').toString()],

@@ -60,7 +60,7 @@ const objectForm = (
 });
 
 function tableForm({ resource, includeObject, nowMs, wholeOf }: FormRequest): Form {
-  const columns = builtInColumns[resource.stored] ?? customColumns(resource.definition);
+  const columns = builtInColumns[resource.storageName] ?? customColumns(resource.definition);
   const columnDefinitions = columns.map(({ name, type = 'string', priority = 0 }) => ({
     name,
     type,

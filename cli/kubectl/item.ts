@@ -68,14 +68,14 @@ export class Item {
   }
 
   #fastView(): JsonObject | undefined {
-    if (this.#resource.stored in readDefaults) return undefined;
+    if (this.#resource.storageName in readDefaults) return undefined;
     const envelope = envelopeOf(this.#store.valueOf(this.entry));
     return envelope?.apiVersion === this.#resource.apiVersion ? viewOf(envelope) : undefined;
   }
 
   #decode(): JsonObject {
     const { key, revision } = this.entry;
-    const { apiVersion, accepts, stored } = this.#resource;
+    const { apiVersion, accepts, storageName } = this.#resource;
     const decoded = decode(this.#store.valueOf(this.entry), true, () => {
       this.hasUnknownFields = true;
       return undefined;
@@ -90,6 +90,6 @@ export class Item {
       );
     const metadata = { ...fieldsAt(object, 'metadata'), resourceVersion: `${revision}` };
     const served = { ...object, apiVersion, metadata };
-    return readDefaults[stored]?.(served) ?? served;
+    return readDefaults[storageName]?.(served) ?? served;
   }
 }

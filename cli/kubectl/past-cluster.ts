@@ -36,8 +36,8 @@ export async function readPastCluster(context: DataContext, request: PastRequest
       revision: main.revision,
       showsSecrets: showSecrets,
       resources,
-      storeOf({ stored }) {
-        if (stored !== 'events') return main;
+      storeOf({ storageName }) {
+        if (storageName !== 'events') return main;
         if (events instanceof Refusal) throw events;
         return events;
       },

@@ -127,7 +127,7 @@ export class Read {
       hasFields(item) &&
       (hasLabels === undefined || hasLabels(item.read((object) => fieldsAt(object, 'metadata.labels'))));
     const [store, storedName] = [this.#store, name && Buffer.from(name).toString('latin1')];
-    const entries = store.entriesOf(resource.stored);
+    const entries = store.entriesOf(resource.storageName);
     return (function* () {
       for (let position = from; position < entries.length; position += 1) {
         const entry = entries[position]!;
@@ -142,7 +142,7 @@ export class Read {
   #wholeOf(item: Item) {
     const { resource, command, query, now } = this.#request;
     // Blanked data would be a wrong answer, and applying it would destroy the Secret.
-    if (resource.stored === 'secrets' && !this.#cluster.showsSecrets)
+    if (resource.storageName === 'secrets' && !this.#cluster.showsSecrets)
       throw new Refusal(
         'Forbidden',
         'The content of Secrets is hidden. Run nanny kubectl with --show-secrets.',
@@ -154,7 +154,7 @@ export class Read {
       );
     if (command !== 'kubectl describe') return object;
     return withAgesForDescribe(object, {
-      resource: resource.stored,
+      resource: resource.storageName,
       fieldSelector: query.get('fieldSelector') ?? '',
       elapsedMs: now.getTime() - Date.parse(this.#cluster.at),
     });

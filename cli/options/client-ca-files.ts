@@ -6,10 +6,10 @@ import { CliError, UsageError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';
 import type { World } from '../system/world.ts';
 
-type Place = Pick<World, 'cwd' | 'now'>;
+type Surroundings = Pick<World, 'cwd' | 'now'>;
 
 /** pem.ts loads the certificate library, which takes longer than the rest of a command's start. */
-async function pemBlocks({ cwd }: Place, file: string): Promise<(Block & { readonly pem: string })[]> {
+async function pemBlocks({ cwd }: Surroundings, file: string): Promise<(Block & { readonly pem: string })[]> {
   const { blocksIn, toPem } = await import('../credentials/pem.ts');
   const bytes = await readInput(resolve(cwd, file), 'pem').catch((cause: Error) => {
     throw new CliError(`${file} cannot be read: ${cause.message}`, { cause });
@@ -21,7 +21,7 @@ async function pemBlocks({ cwd }: Place, file: string): Promise<(Block & { reado
  * The CA certificates in a file, in PEM. Nothing else that the file holds is ever sent.
  * @throws CliError that names what is wrong with the file
  */
-export async function readClientCas(place: Place, file: string): Promise<string[]> {
+export async function readClientCas(place: Surroundings, file: string): Promise<string[]> {
   const blocks = await pemBlocks(place, file);
   const cas = blocks.filter(({ label }) => label === 'CERTIFICATE').map(({ pem }) => pem);
   if (cas.length === 0) {
@@ -38,7 +38,7 @@ export async function readClientCas(place: Place, file: string): Promise<string[
 
 /** Replaces the file names that `--client-ca` has put into a spec with the certificates in those files. */
 export async function withClientCaFiles(
-  place: Place,
+  place: Surroundings,
   spec: Record<string, unknown>,
 ): Promise<Record<string, unknown>> {
   if (!Array.isArray(spec.clientCas)) return spec;
@@ -47,7 +47,7 @@ export async function withClientCaFiles(
 }
 
 /** @throws CliError unless the file holds an unencrypted private key */
-export async function readCaKey(place: Place, file: string): Promise<KeyObject> {
+export async function readCaKey(place: Surroundings, file: string): Promise<KeyObject> {
   const block = (await pemBlocks(place, file)).find(({ label }) => label.endsWith('PRIVATE KEY'));
   if (block === undefined) throw new UsageError(`${file} holds no private key in PEM or DER.`);
   for (const type of ['pkcs8', 'pkcs1', 'sec1'] as const) {

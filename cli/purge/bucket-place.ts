@@ -14,7 +14,7 @@ import {
 } from '../../lambdas/without-api/purge.ts';
 import { answered } from '../check/aws/ask.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
-import type { Contents, Place } from './place.ts';
+import type { Contents, DataStore } from './place.ts';
 import type { VersionedBucket } from './versioned-bucket.ts';
 
 export interface BackupBucket {
@@ -27,7 +27,7 @@ export interface BackupBucket {
 const lockSamples = 20;
 
 /** The deleted tenant's object versions in the backup bucket, or in a bucket at the second site. */
-export class BucketPlace implements Place {
+export class BucketPlace implements DataStore {
   readonly kind: 'bucket' | 'copy';
   readonly name: string;
   readonly advice?: string;

@@ -14,7 +14,7 @@ export interface Contents {
 }
 
 /** One of the places that hold a deleted tenant's data. */
-export interface Place {
+export interface DataStore {
   readonly kind: 'table' | 'bucket' | 'copy' | 'disks';
   readonly name: string;
   /** What to do if the caller has no access. */

@@ -1,7 +1,7 @@
 import pMap from 'p-map';
 import { isDiskOf, type PurgeTarget } from '../../lambdas/without-api/purge.ts';
 import { BucketPlace } from './bucket-place.ts';
-import type { Place } from './place.ts';
+import type { DataStore } from './place.ts';
 import type { Site } from './site.ts';
 
 /** In the order of a purge. Manifests go first, so that none names a missing object. */
@@ -9,7 +9,7 @@ export const placesOf = (
   site: Site,
   target: PurgeTarget,
   context: { now(): Date; progress(line: string): void },
-): Place[] => [
+): DataStore[] => [
   tablePlace(site, target),
   ...[{ role: 'source' as const, bucket: site.bucket }, ...site.copies].map(
     (bucket) => new BucketPlace(bucket, target, context),
@@ -17,7 +17,7 @@ export const placesOf = (
   disksPlace(site, target),
 ];
 
-const tablePlace = ({ store, tableName }: Site, target: PurgeTarget): Place => ({
+const tablePlace = ({ store, tableName }: Site, target: PurgeTarget): DataStore => ({
   kind: 'table',
   name: tableName,
   inspect: async () => ({ count: (await store.purgeableItems(target)).length }),
@@ -29,7 +29,7 @@ const tablePlace = ({ store, tableName }: Site, target: PurgeTarget): Place => (
 });
 
 /** A disk is an EBS volume with its snapshots, or the snapshots of a volume that is gone. */
-function disksPlace({ volumes, deploymentName }: Site, target: PurgeTarget): Place {
+function disksPlace({ volumes, deploymentName }: Site, target: PurgeTarget): DataStore {
   const cell = { deploymentName, id: target.tombstone.cell };
   const list = async () =>
     (await volumes.list(cell, target.tombstone.tenantId)).filter((disk) => isDiskOf(target, disk));

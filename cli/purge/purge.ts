@@ -2,7 +2,7 @@ import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
 import type { PurgeTarget } from '../../lambdas/without-api/purge.ts';
 import { CliError } from '../system/errors.ts';
 import { findTarget } from './find-target.ts';
-import { type Contents, describeFailure, type Place } from './place.ts';
+import { type Contents, type DataStore, describeFailure } from './place.ts';
 import { placesOf } from './places.ts';
 import type { Site } from './site.ts';
 
@@ -14,7 +14,7 @@ export interface PurgeContext {
   confirm(preview: PurgeReport): Promise<void>;
 }
 
-export interface PlaceReport extends Pick<Place, 'kind' | 'name'> {
+export interface PlaceReport extends Pick<DataStore, 'kind' | 'name'> {
   /** Before the purge. Null if the place could not be listed. */
   readonly found: number | null;
   readonly bytes?: number;
@@ -100,19 +100,19 @@ async function orNothingErased<T>(work: Promise<T>): Promise<T> {
 }
 
 interface Observed {
-  readonly place: Place;
+  readonly place: DataStore;
   /** Absent if the place could not be listed. */
   readonly contents?: Contents;
   readonly failure?: string | undefined;
 }
 
-const observe = (place: Place): Promise<Observed> =>
+const observe = (place: DataStore): Promise<Observed> =>
   place.inspect().then(
     (contents) => ({ place, contents }),
     (error: unknown) => ({ place, failure: describeFailure(error) }),
   );
 
-async function empty(place: Place, purgedAt: string, context: PurgeContext): Promise<Observed> {
+async function empty(place: DataStore, purgedAt: string, context: PurgeContext): Promise<Observed> {
   context.progress(`Erasing: ${place.kind} ${place.name}`);
   for (let attempt = 1; ; attempt += 1) {
     const refusal = await place.erase(purgedAt).catch(describeFailure);

@@ -1,26 +1,45 @@
+// How the control plane has a nanny bring etcd's users in line with the spec (node-image/src/admin/users.ts). Operators
+// can also change users with etcdctl, so the order says for each user what to do if etcd disagrees.
+
 import * as z from 'zod';
 import { managedUserSchema, passwordHashSchema } from '../spec/users.ts';
 
-const orderedUserSchema = z.strictObject({
+const userStateSchema = z.enum([
+  // The user or its password has not reached etcd yet. If etcd has a user of this name, the nanny takes it over.
+  'new',
+  // Like `new`, but an unmanaged user of this name is left alone, and reported as `foreign`.
+  'offered',
+  // The user has reached etcd. If it is missing now, it is reported as `deleted`, and not created again.
+  'applied',
+]);
+
+const wantedUserSchema = z.strictObject({
   name: managedUserSchema,
+  /** Prefixes of the keys that the user may read. */
   read: z.array(z.string()),
+  /** Prefixes of the keys that the user may read and write. */
   write: z.array(z.string()),
-  /**
-   * `new`: the user or its password has not reached etcd yet. `offered`: the same, but a user of this name that somebody
-   * else has made is left alone. `applied`: if etcd lacks the user, somebody has deleted it, and it is not created again.
-   */
-  state: z.enum(['new', 'offered', 'applied']),
+  state: userStateSchema,
+  /** Absent for a user that has only certificates. */
   passwordHash: passwordHashSchema.optional(),
 });
 
-export type OrderedUser = z.infer<typeof orderedUserSchema>;
+export type WantedUser = z.infer<typeof wantedUserSchema>;
 
-/** All users that the control plane manages. */
+const modeSchema = z.enum([
+  // Only reports the state of etcd.
+  'check',
+  // Changes a running cluster.
+  'change',
+  // Sets up a new cluster. Its data may come from an older backup, so users and passwords that it lacks are written again.
+  'first',
+]);
+
 export const usersOrderSchema = z.strictObject({
-  /** `check` changes nothing. `first`: the cluster is new, and its data may be older than the users' last changes. */
-  mode: z.enum(['check', 'change', 'first']),
-  users: z.array(orderedUserSchema),
-  /** Absent: the state of authentication stays. */
+  mode: modeSchema,
+  /** All managed users. The nanny removes any other user that it has managed. */
+  users: z.array(wantedUserSchema),
+  /** Turns etcd's authentication on or off. If absent, it stays as it is. */
   auth: z.enum(['on', 'off']).optional(),
 });
 
@@ -29,10 +48,11 @@ export type UsersOrder = z.infer<typeof usersOrderSchema>;
 /** etcd's state after the order. */
 export const usersAnswerSchema = z.strictObject({
   auth: z.enum(['on', 'off']),
+  /** etcd's counter of changes to users and roles. */
   authRevision: z.int(),
-  /** Applied users that somebody has deleted in etcd. */
+  /** The names of the `applied` users that somebody has deleted in etcd. */
   deleted: z.array(z.string()),
-  /** Offered users that somebody else had made. */
+  /** The names of the `offered` users that exist in etcd as unmanaged users. */
   foreign: z.array(z.string()),
 });
 

@@ -17,7 +17,7 @@ import { retryOnConflict } from '../engine/retry-on-conflict.ts';
 import { type DuePatches, duePatchesSchema } from '../features/5-oversight/fleet/due-patches.ts';
 import { type Rollout, rolloutSchema } from '../features/5-oversight/fleet/rollout.ts';
 import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../model/queue-entry.ts';
-import { type Claim, implausibleMs } from '../model/rate.ts';
+import { implausibleMs, type RateClaim } from '../model/rate.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import { type TeamClaims, teamClaimsSchema } from '../model/team-claims.ts';
 import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../model/zone-closure.ts';
@@ -106,7 +106,7 @@ export class DynamoFleetStore implements FleetStore {
   }
 
   /** An update expression has no maximum function, so a free lane and a booked one need a request each. */
-  async claim(lane: string, { now, costMs, aheadMs }: Claim): Promise<number | undefined> {
+  async claim(lane: string, { now, costMs, aheadMs }: RateClaim): Promise<number | undefined> {
     const at = now.getTime();
     const free = await this.#book(lane, {
       UpdateExpression: 'SET bookedUntil = :until',

@@ -10,7 +10,7 @@ import type {
 import type { Clock, Ids } from '../engine/ports/clock.ts';
 import type { Dispatcher } from '../engine/ports/dispatcher.ts';
 import type { MemberLogs } from '../engine/ports/logs.ts';
-import type { KeyVault, Pki } from '../engine/ports/pki.ts';
+import type { CertificateIssuer, KeyVault } from '../engine/ports/pki.ts';
 import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import type { RebuildReport, RebuildRequest } from '../features/4-lifecycle/rebuild/wire.ts';
 import type { ApiCell } from '../model/cell.ts';
@@ -22,7 +22,7 @@ import type { TenantDefaults } from './tenant-defaults.ts';
 export interface ApiDeps {
   readonly store: TenantStore;
   readonly keyVault: KeyVault;
-  readonly pki: Pki;
+  readonly pki: CertificateIssuer;
   readonly clock: Clock;
   readonly ids: Pick<Ids, 'ulid' | 'clusterToken'>;
   readonly log: Log;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { IdempotentRecord } from '../engine/ports/tenant-store.ts';
 import type { ApiDeps } from './deps.ts';
-import { ApiError, statusOf } from './problem.ts';
+import { ApiError, httpStatusOf } from './problem.ts';
 
 export interface Answer {
   readonly status: 200 | 202;
@@ -30,7 +30,7 @@ const hashOf = ({ method, path, query, body }: IdentifiedRequest): string =>
     .digest('hex');
 
 /** The ways in which a route answers a request. */
-export interface Handlers {
+export interface RouteHandlers {
   /** @param requestKey undefined without an Idempotency-Key */
   run(requestKey?: string): Promise<Answer>;
   resume(requestKey: string): Promise<Answer | undefined>;
@@ -38,7 +38,11 @@ export interface Handlers {
 }
 
 /** @returns undefined if the request has to run again, because its response was not stored */
-function replay(found: IdempotentRecord, hash: string, { issuesSecretOnce }: Handlers): Answer | undefined {
+function replay(
+  found: IdempotentRecord,
+  hash: string,
+  { issuesSecretOnce }: RouteHandlers,
+): Answer | undefined {
   if (found.requestHash !== hash) {
     throw new ApiError(
       'idempotency-mismatch',
@@ -55,11 +59,11 @@ function replay(found: IdempotentRecord, hash: string, { issuesSecretOnce }: Han
 }
 
 /** An earlier attempt may start the work at any time, also while this one runs. */
-async function runOrResume({ run, resume }: Handlers, requestKey: string): Promise<Answer> {
+async function runOrResume({ run, resume }: RouteHandlers, requestKey: string): Promise<Answer> {
   try {
     return (await resume(requestKey)) ?? (await run(requestKey));
   } catch (error) {
-    const resumed = statusOf(error) === 409 ? await resume(requestKey) : undefined;
+    const resumed = httpStatusOf(error) === 409 ? await resume(requestKey) : undefined;
     if (resumed === undefined) throw error;
     return resumed;
   }
@@ -86,7 +90,7 @@ async function belongsToDeletedTenant(
 export async function once(
   deps: Pick<ApiDeps, 'store'>,
   request: IdentifiedRequest,
-  handlers: Handlers,
+  handlers: RouteHandlers,
 ): Promise<Answer> {
   if (request.key === undefined) return handlers.run();
   const hash = hashOf(request);

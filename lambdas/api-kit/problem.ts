@@ -122,7 +122,7 @@ export class MovedError extends ApiError {
 }
 
 /** The HTTP status of an error that has a code of the API. */
-export const statusOf = (error: unknown): number | undefined =>
+export const httpStatusOf = (error: unknown): number | undefined =>
   error instanceof ControlPlaneError ? apiProblems[error.code as ApiProblemCode]?.[0] : undefined;
 
 export interface RenderedProblem {

@@ -1,9 +1,10 @@
 import type { Backup } from '../../contracts/api/backups/backup.ts';
 import type { OperationKind } from '../../contracts/api/operation-kinds.ts';
+import { minorOf } from '../../contracts/etcd/versions.ts';
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { detailsOf } from '../engine/activity-of.ts';
 import { versionGate } from '../features/1-cluster/versions/gate.ts';
-import { isTooNew, minorOf, versionChange, versionOf } from '../features/1-cluster/versions/version-rules.ts';
+import { isTooNew, versionChange, versionOf } from '../features/1-cluster/versions/version-rules.ts';
 import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { ApiError } from './problem.ts';

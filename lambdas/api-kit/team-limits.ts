@@ -6,7 +6,7 @@ import { wantedSpec } from '../features/1-cluster/operations/deferred.ts';
 import { boundsRefusal, keepRefusal } from '../features/5-oversight/teams/bounds.ts';
 import { exists, isRecent, resourcesOf } from '../features/5-oversight/teams/claims.ts';
 import {
-  type Change,
+  type FootprintChange,
   raisedTotals,
   sizeRefusal,
   totalsRefusal,
@@ -128,7 +128,7 @@ export function requireTeamRetention({ teams }: Deps, tenantId: string, ms: numb
   refuse(team && keepRefusal(team, ms));
 }
 
-function requireRoom(team: Team, change: Change, { names }: TeamState, now: Date): void {
+function requireRoom(team: Team, change: FootprintChange, { names }: TeamState, now: Date): void {
   const others = names
     .filter(({ tenantId }) => tenantId !== change.tenantId)
     .flatMap(({ found, claims }) => resourcesOf(found, claims, now) ?? []);

@@ -2,13 +2,13 @@ import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.
 import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import type { Found } from '../features/5-oversight/teams/claims.ts';
 import type { Team } from '../model/team.ts';
-import type { Claim } from '../model/team-claims.ts';
+import type { TeamClaim } from '../model/team-claims.ts';
 
 /** A name of a team that is in use, or that a request has claimed. */
 export interface TeamName {
   readonly tenantId: string;
   readonly found: Found;
-  readonly claims: readonly Claim[];
+  readonly claims: readonly TeamClaim[];
   /** Whether the index of names has it. The index lags behind the records. */
   readonly isListed: boolean;
 }

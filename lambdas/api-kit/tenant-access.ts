@@ -39,7 +39,7 @@ export function cellOf(
 }
 
 /** The operation that the record names, if its item can be read. */
-export async function currentOperation(
+export async function readCurrentOperation(
   deps: Pick<ApiDeps, 'store'>,
   tenant: TenantRecord,
 ): Promise<Operation | undefined> {

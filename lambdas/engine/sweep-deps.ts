@@ -6,7 +6,7 @@ import type { Resolver } from './ports/dns.ts';
 import type { FleetStore } from './ports/fleet.ts';
 import type { MetricSink } from './ports/metrics.ts';
 import type { NannyClient } from './ports/nanny.ts';
-import type { Pki } from './ports/pki.ts';
+import type { CertificateIssuer } from './ports/pki.ts';
 import type { TaskRuntime, Volumes } from './ports/tasks.ts';
 import type { TenantStore } from './ports/tenant-store.ts';
 
@@ -18,7 +18,7 @@ export interface SweepDeps {
   readonly runtime: Omit<TaskRuntime, 'launch' | 'stop'>;
   readonly volumes: Pick<Volumes, 'list' | 'listKept' | 'remove'>;
   readonly nannies: NannyClient;
-  readonly pki: Pick<Pki, 'fingerprint'>;
+  readonly pki: Pick<CertificateIssuer, 'fingerprint'>;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   readonly ids: Ids;

@@ -1,7 +1,7 @@
 import type * as z from 'zod';
 
 /** New values for some fields of a part. `undefined` removes a field. */
-export type Change<Part> = { readonly [Field in keyof Part]?: Part[Field] | undefined };
+export type PartChange<Part> = { readonly [Field in keyof Part]?: Part[Field] | undefined };
 
 /**
  * The function that writes one feature's part of the tenant record. Only that feature may call it
@@ -10,7 +10,7 @@ export type Change<Part> = { readonly [Field in keyof Part]?: Part[Field] | unde
 export function writerOf<Name extends string, Part extends object>(name: Name, _schema: z.ZodType<Part>) {
   return <Tenant extends { readonly [Key in Name]?: Part | undefined }>(
     tenant: Tenant,
-    change: Change<Part>,
+    change: PartChange<Part>,
   ): Tenant => {
     const { [name]: before, ...rest } = tenant;
     const fields = Object.entries({ ...before, ...change }).filter(([, value]) => value !== undefined);

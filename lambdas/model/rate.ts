@@ -13,7 +13,7 @@ export const scaled = ({ perSecond, burst }: Rate, share: number): Rate => ({
  * A request for time on a lane. A lane is a token bucket that all functions share, stored as the one moment until which
  * it is booked (the generic cell rate algorithm). That makes a claim a single atomic write.
  */
-export interface Claim {
+export interface RateClaim {
   readonly now: Date;
   readonly costMs: number;
   /** The claim is refused if the lane is booked for longer than this. */

@@ -13,7 +13,7 @@ const claimSchema = z.strictObject({
   at: isoTimeSchema,
 });
 
-export type Claim = z.infer<typeof claimSchema>;
+export type TeamClaim = z.infer<typeof claimSchema>;
 
 /** One item for each team. Its conditional write puts concurrent requests in order (api-kit/team-limits.ts). */
 export const teamClaimsSchema = z.strictObject({

@@ -24,7 +24,7 @@ interface Rule {
 }
 
 /** Alarms by kind, as a feature declares them in its alarms.ts. Each kind has a runbook, docs/runbooks/<kind>.md. */
-export type TenantAlarms = Readonly<Record<string, TenantAlarm>>;
+export type AlarmsByKind = Readonly<Record<string, TenantAlarm>>;
 
 export interface TenantAlarm {
   /**

@@ -1,6 +1,6 @@
 import type { Observation } from '../engine/observe/observation.ts';
 import type { Step } from '../engine/step.ts';
-import { isGraceOver, nextPhase, orderOf } from '../features/2-records/certificates/ca.ts';
+import { isGraceOver, nextPhase, renewOrderOf } from '../features/2-records/certificates/ca.ts';
 import { certificatesOf } from '../features/2-records/certificates/observe.ts';
 import { wantedMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
@@ -24,7 +24,7 @@ export const trustBeforeUse: Rule = ({ step, tenant, observation, now }) => {
   // `rollover` is the CA rotation in progress, and `order` says which CAs members must trust and use in its present
   // phase.
   const rollover = tenant.pki?.rollover;
-  const order = orderOf(rollover);
+  const order = renewOrderOf(rollover);
   switch (step.kind) {
     case 'make-authority':
       return rollover?.phase === 'wanted' ? undefined : 'no CA rotation has been requested';

@@ -6,7 +6,7 @@ import { describeDeparture } from '../../contracts/api/migration/departure.ts';
 import { isFence } from '../../contracts/api/migration/fence.ts';
 import type { Observation } from '../engine/observe/observation.ts';
 import type { Step, StepKind } from '../engine/step.ts';
-import { isCommitted, isOpen } from '../model/record/migration.ts';
+import { isAttemptOpen, isCommitted } from '../model/record/migration.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Rule } from './rule.ts';
 
@@ -25,7 +25,7 @@ function whyNotDiscard(tenant: TenantRecord): string | undefined {
   const { migration, incarnation } = tenant;
   if (migration === undefined || incarnation.state === 'formed')
     return `incarnation ${incarnation.number} may hold data`;
-  const maySucceed = isOpen(migration.attempt);
+  const maySucceed = isAttemptOpen(migration.attempt);
   return isCommitted(tenant) || maySucceed ? 'the copy is still needed' : undefined;
 }
 

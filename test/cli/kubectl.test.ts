@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { magic, messageOf } from '../../cli/data/kubernetes/wire.ts';
+import { encodeFields, magic } from '../../cli/data/kubernetes/wire.ts';
 import { useDataWorld } from './support/data-world.ts';
 import { encrypted, object } from './support/kubernetes-objects.ts';
 import { del, put, type SyntheticBackups } from './support/synthetic-backups.ts';
@@ -269,7 +269,7 @@ describe('the server', () => {
 
   test('warns of fields that it leaves out, and keeps large integers exact', async () => {
     const fields = (values: Record<number, string | Buffer | bigint>) =>
-      messageOf(
+      encodeFields(
         Object.entries(values).map(([no, raw]) => ({
           no: Number(no),
           raw: typeof raw === 'string' ? Buffer.from(raw) : raw,

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { decode } from '../../cli/data/kubernetes/decode.ts';
-import { edited, parseJson, without } from '../../cli/data/kubernetes/json.ts';
+import { edited, parseExactJson, without } from '../../cli/data/kubernetes/json.ts';
 import { objectAt } from '../../cli/data/kubernetes/keys.ts';
 import { inWrittenVersion, manifestOf } from '../../cli/data/kubernetes/manifest.ts';
 import { yamlOf } from '../../cli/data/kubernetes/yaml.ts';
@@ -74,7 +74,7 @@ function comparable(object) {
 
 test('every kind that the API server stores is decoded to what kubectl shows', async () => {
   const flags = ['--all-namespaces', '--show-managed-fields', '--output=json'];
-  const { items } = parseJson(await cluster.kubectl(['get', resources.join(), ...flags]));
+  const { items } = parseExactJson(await cluster.kubectl(['get', resources.join(), ...flags]));
   const stored = await storedObjects();
   expect(items.map(({ metadata }) => metadata.uid).sort()).toEqual(
     stored.map(({ object }) => object.metadata.uid).sort(),
@@ -128,7 +128,7 @@ test.each([
   const { cloud, kubectl } = cluster;
   const inAll = ['--namespace', 'all'];
   const contentOf = async () =>
-    without(manifestOf(parseJson(await kubectl(['get', name, ...inAll, '-o', 'json']))), [
+    without(manifestOf(parseExactJson(await kubectl(['get', name, ...inAll, '-o', 'json']))), [
       ['metadata', 'annotations'],
     ]);
   const before = await contentOf();

@@ -4,7 +4,7 @@ import type { NannyStatus, RevokeOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder, RevocationList } from '../../contracts/wire/certificates.ts';
 import { type IssuedCertificates, issuedCertificatesSchema } from '../../contracts/wire/join.ts';
 import type { NannyTarget } from '../../lambdas/engine/ports/nanny.ts';
-import type { Pki } from '../../lambdas/engine/ports/pki.ts';
+import type { CertificateIssuer } from '../../lambdas/engine/ports/pki.ts';
 import { emptyList, enforcementOf, refusedBy, withList } from '../../node-image/src/pki/held-list.ts';
 
 /** Each call of a nanny reads the same few certificates. */
@@ -24,7 +24,7 @@ const by = (authority: string): string => ` by ${textOf(authority)}`;
 const issuerOf = (leaf: string): string => leaf.slice(leaf.indexOf(' by ') + 4);
 
 /** Certificates that only name the CA that issued them: `leaf by CA 1 of acme`. A CA's fingerprint is its name. */
-export function createFakePki(clock: { now(): Date }, lifeMs = 3652 * 86_400_000): Pki {
+export function createFakePki(clock: { now(): Date }, lifeMs = 3652 * 86_400_000): CertificateIssuer {
   let made = 0;
   let serial = 0;
   return {

@@ -3,7 +3,7 @@ import type { FleetStore } from '../../lambdas/engine/ports/fleet.ts';
 import { type DuePatches, duePatchesSchema } from '../../lambdas/features/5-oversight/fleet/due-patches.ts';
 import { type Rollout, rolloutSchema } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../../lambdas/model/queue-entry.ts';
-import { type Claim, implausibleMs } from '../../lambdas/model/rate.ts';
+import { implausibleMs, type RateClaim } from '../../lambdas/model/rate.ts';
 import type { UnhealthyTenant } from '../../lambdas/model/reservation.ts';
 import { type TeamClaims, teamClaimsSchema } from '../../lambdas/model/team-claims.ts';
 import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../../lambdas/model/zone-closure.ts';
@@ -63,7 +63,7 @@ export class InMemoryFleetStore implements FleetStore {
     return this.#sick.values(cell);
   }
 
-  async claim(lane: string, { now, costMs, aheadMs }: Claim): Promise<number | undefined> {
+  async claim(lane: string, { now, costMs, aheadMs }: RateClaim): Promise<number | undefined> {
     const stored = this.#booked(lane, now);
     const booked = stored > aheadMs + implausibleMs ? 0 : stored;
     if (booked > aheadMs) return undefined;

@@ -4,9 +4,9 @@ import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import type { World } from '../../system/world.ts';
 import { nothingLeft, removeTenants } from './removal.ts';
-import type { Run, Step, StepResult } from './run.ts';
+import type { CheckStep, Run, StepResult } from './run.ts';
 
-const removal: readonly Step[] = [
+const removal: readonly CheckStep[] = [
   { id: 'delete', title: 'Delete them', run: removeTenants },
   { id: 'gone', title: 'Nothing is left', run: nothingLeft },
 ];
@@ -17,7 +17,7 @@ const removal: readonly Step[] = [
  */
 export async function accept(
   run: Run,
-  steps: readonly Step[],
+  steps: readonly CheckStep[],
   { interrupted }: Pick<World, 'interrupted'>,
   seen: (results: readonly StepResult[]) => Promise<void>,
 ): Promise<StepResult[]> {
@@ -70,13 +70,13 @@ export async function accept(
 
 type Found = Omit<StepResult, 'id' | 'title' | 'outcome' | 'seconds'>;
 
-async function runAndVerify(step: Step, run: Run): Promise<Found> {
+async function runAndVerify(step: CheckStep, run: Run): Promise<Found> {
   const says = await step.run(run);
   const verified = await run.workload.verify(run.world);
   return verified ? { says, ...verified, publishedGapSeconds: run.publishedGaps[step.id] } : { says };
 }
 
-async function runStep({ id, title }: Step, run: Run, work: Promise<Found>): Promise<StepResult> {
+async function runStep({ id, title }: CheckStep, run: Run, work: Promise<Found>): Promise<StepResult> {
   run.progress(`${title} …`);
   const begin = run.world.now().getTime();
   const ended = (outcome: StepResult['outcome'], found: Found): StepResult => {

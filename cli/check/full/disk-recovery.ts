@@ -3,13 +3,13 @@ import { namesDiskAsSource } from '../../../contracts/wire/released-texts.ts';
 import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import type { VolumeView } from './inventory.ts';
-import { isHealthy, type Run, type Step, tenantOf, timelineOf, until } from './run.ts';
+import { type CheckStep, isHealthy, type Run, tenantOf, timelineOf, until } from './run.ts';
 
 /**
  * Stops all members of the second tenant while its disks are being enlarged. The recovery then has to open their
  * snapshots on volumes of the new size, which is the most that it ever asks of RunTask.
  */
-export const diskRecovery: Step = {
+export const diskRecovery: CheckStep = {
   id: 'recover',
   title: 'Stop all members; recover from their disks',
   isIndependent: true,

@@ -1,10 +1,10 @@
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { clientOf } from '../aws/access.ts';
 import { ask } from '../aws/ask.ts';
-import { type Step, until } from './run.ts';
+import { type CheckStep, until } from './run.ts';
 
 /** Reads the queue of lib/constructs/check-events.ts. It deletes nothing, because another run may need a message. */
-export const eventArrives: Step = {
+export const eventArrives: CheckStep = {
   id: 'event',
   title: 'An event reaches a rule',
   isIndependent: true,

@@ -8,13 +8,13 @@ import { CliError } from '../../system/errors.ts';
 import type { AwsCredentials } from '../../system/world.ts';
 import { clientOf } from '../aws/access.ts';
 import { ask } from '../aws/ask.ts';
-import type { Run, Step } from './run.ts';
+import type { CheckStep, Run } from './run.ts';
 
 /**
  * Uses the policy of docs/reference/api.md as the session policy of a role that may read both tenants of the run. Only
  * that policy can therefore tell the two apart.
  */
-export const oneTenantPolicy: Step = {
+export const oneTenantPolicy: CheckStep = {
   id: 'policy',
   title: 'An IAM policy for one tenant',
   isIndependent: true,

@@ -4,9 +4,9 @@ import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import type { Position } from './data/ledger.ts';
 import { operate } from './operate.ts';
-import { type Run, type Step, until } from './run.ts';
+import { type CheckStep, type Run, until } from './run.ts';
 
-export const restoreIntoAnother: Step = {
+export const restoreIntoAnother: CheckStep = {
   id: 'restore',
   title: 'Restore into another tenant',
   async run(run) {
@@ -23,7 +23,7 @@ export const restoreIntoAnother: Step = {
 
 const name = 'nanny-check';
 
-export const restoreKept: Step = {
+export const restoreKept: CheckStep = {
   id: 'kept',
   title: 'Keep a snapshot; restore it in place',
   async run(run) {

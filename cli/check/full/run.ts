@@ -33,7 +33,7 @@ export interface Run {
   progress(line: string): void;
 }
 
-export interface Step {
+export interface CheckStep {
   readonly id: string;
   readonly title: string;
   /** No later step needs this one, so the run continues if it fails. */

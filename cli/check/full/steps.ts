@@ -10,7 +10,7 @@ import { eventArrives } from './event.ts';
 import { oneTenantPolicy } from './one-tenant-policy.ts';
 import { operate } from './operate.ts';
 import { restoreIntoAnother, restoreKept } from './restores.ts';
-import { isHealthy, type Run, type Step, tenantOf, until } from './run.ts';
+import { type CheckStep, isHealthy, type Run, tenantOf, until } from './run.ts';
 import { testAlert } from './test-alert.ts';
 
 const change = (run: Run, spec: object): Promise<Operation> =>
@@ -42,7 +42,7 @@ const versionsOf = async ({ api }: Run) => {
   );
 };
 
-export const steps: readonly Step[] = [
+export const steps: readonly CheckStep[] = [
   {
     id: 'create',
     title: 'Create a tenant',

@@ -4,10 +4,10 @@ import { plural } from '../../output/format.ts';
 import { clientOf } from '../aws/access.ts';
 import { alertTopicsOf } from '../deployed/parts.ts';
 import { compositeAlarm, fireAlarm } from './fire-alarm.ts';
-import { type Step, until } from './run.ts';
+import { type CheckStep, until } from './run.ts';
 
 /** Fires the outage alarm of the run's tenant. */
-export const testAlert: Step = {
+export const testAlert: CheckStep = {
   id: 'page',
   title: 'Send a test alert',
   isIndependent: true,

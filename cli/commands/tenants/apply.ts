@@ -2,7 +2,7 @@ import { routes } from '../../../client/api/generated/routes.ts';
 import { mistakesIn, verdictsOn } from '../../apply/dry-run.ts';
 import { refuseMistakes } from '../../apply/mistakes.ts';
 import { checkMoved } from '../../apply/moved.ts';
-import { type ApplyPlan, inFile, planApply, type Step } from '../../apply/plan.ts';
+import { type ApplyPlan, inFile, type PlannedChange, planApply } from '../../apply/plan.ts';
 import type { Stated } from '../../apply/read.ts';
 import { planLines } from '../../apply/show.ts';
 import { unfinishedOperations } from '../../apply/unfinished.ts';
@@ -25,7 +25,7 @@ interface ApplyOptions extends WaitOptions {
   readonly yes?: boolean;
 }
 
-interface Outcome extends Omit<Step, 'requests'> {
+interface Outcome extends Omit<PlannedChange, 'requests'> {
   readonly operation?: Changed['operation'];
   /** Fields that can be changed only after `operation`: without --wait the next `apply` does it. */
   readonly left?: readonly string[];
@@ -119,7 +119,7 @@ async function catalogOf(api: Api): Promise<{ default: string; offered: string[]
 async function applyAll(
   context: CommandContext,
   api: Api,
-  steps: readonly Step[],
+  steps: readonly PlannedChange[],
   stated: ReadonlyMap<string, Stated>,
   options: ApplyOptions,
 ): Promise<Outcome[]> {
@@ -157,7 +157,12 @@ async function applyAll(
   return ended;
 }
 
-async function send(context: CommandContext, api: Api, { tenantId, action, requests }: Step, index: number) {
+async function send(
+  context: CommandContext,
+  api: Api,
+  { tenantId, action, requests }: PlannedChange,
+  index: number,
+) {
   const request = { tenantId, body: { spec: requests[index] } };
   const changed = await api.call(
     action === 'create'
@@ -170,7 +175,7 @@ async function send(context: CommandContext, api: Api, { tenantId, action, reque
 
 /** A tenant may have changed since the dry run. If its request fails, the others are still changed. */
 async function attempt(
-  { requests: _, ...step }: Step,
+  { requests: _, ...step }: PlannedChange,
   stated: ReadonlyMap<string, Stated>,
   act: () => Promise<Changed['operation']>,
 ): Promise<Outcome> {

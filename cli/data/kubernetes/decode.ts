@@ -1,6 +1,6 @@
 import { decodeCbor, isCbor } from './cbor.ts';
 import { inServedVersion } from './crd-version.ts';
-import { isObject, isTooDeep, type JsonObject, maxDepth, parseJson, parseYaml } from './json.ts';
+import { isObject, isTooDeep, type JsonObject, maxDepth, parseExactJson, parseYaml } from './json.ts';
 import { decodeProtobuf, type UnknownField } from './protobuf.ts';
 import { bytesIn, envelopeOf, fieldsOf } from './wire.ts';
 
@@ -55,7 +55,7 @@ export function decode(
     let object: unknown;
     if (envelope !== undefined) object = decodeProtobuf(envelope, nameOfUnknown);
     else if (isCbor(value)) object = decodeCbor(value);
-    else if (isText) object = (start.startsWith('{') ? parseJson : parseYaml)(value.toString());
+    else if (isText) object = (start.startsWith('{') ? parseExactJson : parseYaml)(value.toString());
     if (!isObject(object) || !isObject(object.metadata)) {
       if (envelope === undefined) return undefined;
       throw new Error('it has no metadata');

@@ -1,5 +1,5 @@
 import { fieldsAt, type JsonObject, jsonOf, listAt, numberAt } from './json.ts';
-import { bytesIn, envelopeOf, fieldsOf, magic, messageOf, type WireField } from './wire.ts';
+import { bytesIn, encodeFields, envelopeOf, fieldsOf, magic, type WireField } from './wire.ts';
 
 /** By number, the values that replace a field. */
 type Replacements = Readonly<Record<number, readonly WireField['raw'][]>>;
@@ -9,7 +9,7 @@ function replaced(message: Buffer, replacements: Replacements): Buffer {
     raws.map((raw) => ({ no: Number(no), raw })),
   );
   const kept = fieldsOf(message).filter(({ no }) => !(no in replacements));
-  return messageOf([...kept, ...added].sort((a, b) => a.no - b.no));
+  return encodeFields([...kept, ...added].sort((a, b) => a.no - b.no));
 }
 
 /**
@@ -31,7 +31,7 @@ export function encode(object: JsonObject, parts: Record<'content' | 'owners' | 
   const metadata = replaced(metadataOf(content), {
     ...{ 7: [numberAt(object, 'metadata.generation') ?? 0], 9: [], 10: [] },
     12: Object.entries(fieldsAt(object, 'metadata.annotations')).map((entry) =>
-      messageOf(entry.map((part, n) => ({ no: n + 1, raw: text(part) }))),
+      encodeFields(entry.map((part, n) => ({ no: n + 1, raw: text(part) }))),
     ),
     13: copied(metadataOf(owners), 13),
     14: listAt(object, 'metadata.finalizers').map(text),

@@ -66,13 +66,13 @@ export const parseYaml = (text: string): unknown =>
   });
 
 /** @throws Error */
-export function parseJson(text: string): unknown {
+export function parseExactJson(text: string): unknown {
   const value = JSON.parse(text);
   // JSON.parse rounds large integers. JSON is also YAML, whose parser is much slower.
   return /[:[,]\s*-?\d{16,}\s*[,\]}]/.test(text) && !isTooDeep(value) ? parseYaml(text) : value;
 }
 
-/** The inverse of `parseJson`. */
+/** The inverse of `parseExactJson`. */
 export function jsonOf(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(jsonOf).join()}]`;
   if (!isObject(value)) return typeof value === 'bigint' ? `${value}` : JSON.stringify(value);

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import table from './generated/types.json' with { type: 'json' };
-import { type JsonObject, parseJson } from './json.ts';
+import { type JsonObject, parseExactJson } from './json.ts';
 import { bytesIn, fieldsOf, numberIn, type WireField } from './wire.ts';
 
 /** packaging/kubernetes-types/main.go generates the table. An inlined field has no name. */
@@ -99,7 +99,7 @@ const ownForms: Readonly<Record<string, (fields: readonly WireField[]) => unknow
   Json(extension) {
     const content = bytesIn(extension, 1);
     try {
-      return parseJson(`${content}`);
+      return parseExactJson(`${content}`);
     } catch {
       // A RawExtension may hold any bytes.
       return content.length === 0 ? null : content.toString('base64');

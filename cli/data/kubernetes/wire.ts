@@ -42,7 +42,7 @@ export function fieldsOf(message: Buffer): WireField[] {
 }
 
 /** The inverse of `fieldsOf`, for a message without numbers of a fixed width. */
-export const messageOf = (fields: readonly WireField[]): Buffer =>
+export const encodeFields = (fields: readonly WireField[]): Buffer =>
   Buffer.concat(
     fields.flatMap(({ no, raw }) => {
       const head = (...numbers: (number | bigint)[]) =>

@@ -2,7 +2,7 @@ import { CliError } from '../../system/errors.ts';
 import type { KubeAnswer, Kubectl } from '../../system/kubectl.ts';
 import { decode } from '../kubernetes/decode.ts';
 import table from '../kubernetes/generated/types.json' with { type: 'json' };
-import { at, fieldsAt, type JsonObject, jsonOf, listAt, parseJson, textAt } from '../kubernetes/json.ts';
+import { at, fieldsAt, type JsonObject, jsonOf, listAt, parseExactJson, textAt } from '../kubernetes/json.ts';
 import type { ObjectKey } from '../kubernetes/keys.ts';
 import { inWrittenVersion } from '../kubernetes/manifest.ts';
 import { builtInResources, extension, groupOf } from '../kubernetes/resources.ts';
@@ -64,7 +64,7 @@ export class ApiServer {
     const state = revision === undefined ? '' : `&resourceVersion=${revision}&resourceVersionMatch=Exact`;
     const query = `?fieldSelector=metadata.name%3D${inUrl(stored.place.name.replaceAll(/[\\,=]/g, '\\$&'))}${state}`;
     for (const apiVersion of stored.encryption ? this.#versionsOf(stored) : []) {
-      const list = parseJson(
+      const list = parseExactJson(
         (await this.#kubectl('get', collectionOf(apiVersion, stored.place) + query)).body ?? '{}',
       );
       const [item] = listAt(list, 'items');
@@ -93,7 +93,7 @@ export class ApiServer {
           )
         : {};
     if (found.body === undefined) return refused(found.problem);
-    const live = parseJson(found.body) as JsonObject;
+    const live = parseExactJson(found.body) as JsonObject;
     const conflict = isDryRun ? {} : { skip: { reason: 'changed-since-preview' } as const };
     if (!isDryRun && revisionOf(live) !== current.revision) return conflict;
     const deletion = {
@@ -116,7 +116,7 @@ export class ApiServer {
       : await this.#kubectl('delete', `${path}?${dryRun}`, jsonOf(deletion));
     if (body === undefined) return reason === 'Conflict' ? conflict : refused(problem);
     if (earlier === undefined) return {};
-    const result = parseJson(body) as JsonObject;
+    const result = parseExactJson(body) as JsonObject;
     if (!isDryRun) return this.#restoreManagers(path, earlier, result);
     if (changedFields(result, live).length > 0)
       return { values: [Buffer.from(found.body), Buffer.from(body)] };
@@ -143,10 +143,10 @@ export class ApiServer {
         `${path}?fieldManager=etcd-nanny`,
         jsonOf({ ...live, metadata }),
       );
-      if (answer.body !== undefined) return { revision: revisionOf(parseJson(answer.body)) };
+      if (answer.body !== undefined) return { revision: revisionOf(parseExactJson(answer.body)) };
       problem = answer.problem;
       if (answer.reason !== 'Conflict') break;
-      live = parseJson((await this.#kubectl('get', path)).body ?? '{}') as JsonObject;
+      live = parseExactJson((await this.#kubectl('get', path)).body ?? '{}') as JsonObject;
       // Usually a controller has only updated the status.
       if (missingFields(written, live).length > 0) break;
     }

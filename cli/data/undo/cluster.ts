@@ -19,7 +19,7 @@ export interface GuardedWrite {
 }
 
 /** `done` includes a key that already has the wanted state, as it does after a request whose response was lost. */
-export type Outcome = 'done' | 'changed-since-preview' | 'lease-expired' | 'too-large';
+export type WriteResult = 'done' | 'changed-since-preview' | 'lease-expired' | 'too-large';
 
 // A transaction of transactions, so that each key has its own guard (`RequestOp.request_txn` and
 // `ResponseOp.response_txn` in etcd's api/etcdserverpb/rpc.proto).
@@ -74,7 +74,7 @@ export class Cluster {
   }
 
   /** Writes the keys in one revision, unless etcd refuses one of them. @throws CliError */
-  async write(writes: readonly GuardedWrite[]): Promise<Outcome[]> {
+  async write(writes: readonly GuardedWrite[]): Promise<WriteResult[]> {
     try {
       const request = batchRequest.encode({ success: writes.map((write) => ({ txn: guarded(write) })) });
       const { responses } = batchResponse.decode(await this.#call(calls.txn.path, request));
@@ -93,7 +93,7 @@ export class Cluster {
       const refusal = /(lease not found)|request is too large|larger than max/.exec((error as Error).message);
       if (refusal === null) throw error;
       if (writes.length === 1) return [refusal[1] === undefined ? 'too-large' : 'lease-expired'];
-      const outcomes: Outcome[] = [];
+      const outcomes: WriteResult[] = [];
       for (const write of writes) outcomes.push(...(await this.write([write])));
       return outcomes;
     }

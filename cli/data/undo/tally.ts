@@ -2,7 +2,7 @@ import type { UndoResult } from '../../../client/text/data/documents.ts';
 import type { Objects } from './objects.ts';
 import { skipsAmong } from './rules.ts';
 import type { Skip } from './stored.ts';
-import type { Target, Targets } from './targets.ts';
+import type { Targets, UndoTarget } from './targets.ts';
 
 export interface Tally extends Pick<UndoResult, 'done' | 'missing'> {
   /** By key. */
@@ -12,7 +12,7 @@ export interface Tally extends Pick<UndoResult, 'done' | 'missing'> {
 /** Judges each object at the end of an undo. */
 export function tally(objects: Objects, targets: Targets, nowMs: number): Tally {
   const skips = skipsAmong(objects, targets.open(), nowMs);
-  const verdictOf = (target: Target): 'back' | 'unwritten' | Skip => {
+  const verdictOf = (target: UndoTarget): 'back' | 'unwritten' | Skip => {
     if (targets.unobserved.has(target.key)) return 'back';
     if (!targets.isBack(target)) return skips.get(target.key) ?? 'unwritten';
     if (targets.isUnverified(target)) return { reason: 'unverified' };

@@ -16,7 +16,7 @@ const maxConflicts = 20;
 const deletionMarkBytes = [12, 13, 14, 15, 16, 64, 74, 75, 80];
 
 /** An object that an undo answers for. */
-export interface Target extends Write {
+export interface UndoTarget extends Write {
   /** False for an object that existed at the preview and was deleted along with one that the undo brings back. */
   readonly isPlanned: boolean;
   attempts: number;
@@ -34,7 +34,7 @@ export interface Target extends Write {
 
 /** Compares the objects of an undo with the cluster, and says which have to be written, for the first time or again. */
 export class Targets {
-  readonly all = new Map<string, Target>();
+  readonly all = new Map<string, UndoTarget>();
   /** In the order of the writes. */
   readonly written = new Map<string, Written>();
   /** The keys of writes that have been acknowledged, but are not in `objects` yet. */
@@ -66,7 +66,7 @@ export class Targets {
     return true;
   }
 
-  noteRefusal(target: Target, skip: Skip, current: Stored | undefined): void {
+  noteRefusal(target: UndoTarget, skip: Skip, current: Stored | undefined): void {
     target.conflicts = (target.conflicts ?? 0) + 1;
     // Without a revision, a conflict could not be told from a later state in which the key is missing again.
     if (current || skip.reason !== 'changed-since-preview')
@@ -74,9 +74,9 @@ export class Targets {
   }
 
   noteWrite(
-    target: Target,
+    target: UndoTarget,
     atMs: number,
-    { revision, shortfall }: Pick<Target, 'revision' | 'shortfall'>,
+    { revision, shortfall }: Pick<UndoTarget, 'revision' | 'shortfall'>,
   ): void {
     const { key } = target;
     Object.assign(target, { revision, shortfall, attempts: target.attempts + 1 });
@@ -94,7 +94,7 @@ export class Targets {
   }
 
   /** The object is as the undo wanted it, apart from what has been done to it since the undo wrote it. */
-  isBack(target: Target): boolean {
+  isBack(target: UndoTarget): boolean {
     const { key, wanted, attempts } = target;
     const current = this.#objects.now.get(key);
     if (target.takenBack) return false;
@@ -110,14 +110,14 @@ export class Targets {
   }
 
   /** Set if the object is back, but not as wanted. It is not written again, because a client's change must stay. */
-  differenceOf(target: Target): Skip | undefined {
+  differenceOf(target: UndoTarget): Skip | undefined {
     const { key, wanted, shortfall } = target;
     if (wanted === undefined || !this.isBack(target)) return undefined;
     return differenceAtEnd(this.#objects, wanted, this.previewed.get(key)) ?? shortfall;
   }
 
   /** An object with a finalizer stays when it is deleted, and only changes. If it is encrypted, any change may be that. */
-  isUnverified(target: Target): boolean {
+  isUnverified(target: UndoTarget): boolean {
     const { key, wanted } = target;
     if (wanted === undefined || !this.isBack(target)) return false;
     const current = this.#objects.now.get(key)!;
@@ -129,7 +129,7 @@ export class Targets {
   }
 
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
-  #obstacleOf(target: Target): Skip | undefined {
+  #obstacleOf(target: UndoTarget): Skip | undefined {
     const { key, wanted, attempts, refusal } = target;
     const [previewed, current] = [this.previewed.get(key), this.#objects.now.get(key)];
     if (target.takenBack) return target.takenBack;
@@ -164,7 +164,7 @@ export class Targets {
    * a namespace ends with the removal of its finalizer, even if the deletion was reversed in the meantime
    * (`retryOnConflictError` in Kubernetes' pkg/controller/namespace/deletion).
    */
-  #isStripped({ key, wanted, attempts }: Target): boolean {
+  #isStripped({ key, wanted, attempts }: UndoTarget): boolean {
     const facts = this.#objects.now.get(key)?.facts;
     if (!wanted?.facts || !facts || attempts === 0) return false;
     const lost = wanted.facts.owners.filter(({ uid }) => !facts.owners.some((owner) => owner.uid === uid));
@@ -178,7 +178,7 @@ export class Targets {
    * An encrypted object may have been written before its owner. If it has a finalizer, the garbage collector then only
    * marks it. It is written again only if it has grown by just that mark, because a client's change must stay.
    */
-  #seemsTerminating(target: Target): boolean {
+  #seemsTerminating(target: UndoTarget): boolean {
     const { key, wanted, attempts } = target;
     if (attempts >= maxAttempts - 1 || target.revision !== undefined || !this.isUnverified(target))
       return false;

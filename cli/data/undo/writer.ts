@@ -7,7 +7,7 @@ import type { Objects } from './objects.ts';
 import type { Family } from './order.ts';
 import { checkOverwrite, isVerbatim, rawValueOf } from './overwrite.ts';
 import { isAlive, type Skip, type Stored } from './stored.ts';
-import type { Target, Targets } from './targets.ts';
+import type { Targets, UndoTarget } from './targets.ts';
 
 // Makes the writes of an undo, through the API server or in etcd, and records the result of each in its target.
 
@@ -38,7 +38,7 @@ export async function writeWave(writer: Writer, wave: readonly Family[], onWrite
 }
 
 /** @returns false if the write was refused */
-async function writeObject(writer: Writer, target: Target): Promise<boolean> {
+async function writeObject(writer: Writer, target: UndoTarget): Promise<boolean> {
   const { context, api, objects, targets } = writer;
   const current = objects.now.get(target.key);
   const { skip, ...result } =
@@ -52,7 +52,7 @@ async function writeObject(writer: Writer, target: Target): Promise<boolean> {
 
 async function writeInEtcd(
   writer: Writer,
-  { key, wanted, attempts }: Target,
+  { key, wanted, attempts }: UndoTarget,
   current: Stored | undefined,
 ): Promise<Skip | undefined> {
   if (wanted === undefined) return await guardedPut(writer, key, current, undefined);

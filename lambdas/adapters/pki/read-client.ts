@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { certificatesIn } from '../../../contracts/api/pki/bundle.ts';
 import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
-import type { Pki } from '../../engine/ports/pki.ts';
+import type { CertificateIssuer } from '../../engine/ports/pki.ts';
 import { keyHashOf } from './fingerprint.ts';
 
 export const clientUnit = 'tenant-client';
@@ -10,7 +10,7 @@ export const clientUnit = 'tenant-client';
  * The client's own certificate comes first in its file. If several tenants accept it, its issuer follows, signed by
  * the CA. Member certificates are refused, because revoking one would take the cluster down.
  */
-export const readClient: Pki['readClient'] = async (chain, trusted) => {
+export const readClient: CertificateIssuer['readClient'] = async (chain, trusted) => {
   const [leaf, ...issuers] = read(chain);
   if (leaf === undefined) throw refused('contains no PEM certificate');
   const authorities = read(trusted);

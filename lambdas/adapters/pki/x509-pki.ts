@@ -18,7 +18,12 @@ import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { createKeyAndRequest } from '../../../contracts/pki/request.ts';
 import { clientUserSchema, isReservedUser } from '../../../contracts/spec/users.ts';
 import { type NannyLeafRole, nannyLeafRoles } from '../../../contracts/wire/join.ts';
-import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../../engine/ports/pki.ts';
+import type {
+  CertificateIssuer,
+  ClientCertificate,
+  ClientOptions,
+  MemberIdentity,
+} from '../../engine/ports/pki.ts';
 import { fingerprint, keyHashOf } from './fingerprint.ts';
 import { clientUnit, readClient } from './read-client.ts';
 import { readRequest } from './requests.ts';
@@ -48,7 +53,7 @@ const memberLeaves: Readonly<Record<NannyLeafRole, LeafShape>> = {
 };
 
 /** X.509 for all tenants; holds no state and no keys. */
-export function createPki(deps: PkiDeps): Pki {
+export function createPki(deps: PkiDeps): CertificateIssuer {
   /** Requests are checked before the member is recorded, and signed afterwards: they are parsed once for both. */
   const read = new WeakMap<object, Promise<Record<NannyLeafRole, x509.PublicKey>>>();
   const keysOf = (csrs: Readonly<Record<NannyLeafRole, string>>) => {

@@ -1,7 +1,7 @@
 import type { DuePatches } from '../../features/5-oversight/fleet/due-patches.ts';
 import type { Rollout } from '../../features/5-oversight/fleet/rollout.ts';
 import type { QueuedTenant, QueueEntry } from '../../model/queue-entry.ts';
-import type { Claim } from '../../model/rate.ts';
+import type { RateClaim } from '../../model/rate.ts';
 import type { UnhealthyTenant } from '../../model/reservation.ts';
 import type { TeamClaims } from '../../model/team-claims.ts';
 import type { FailedZone, ZoneClosure } from '../../model/zone-closure.ts';
@@ -24,7 +24,7 @@ export interface FleetStore {
    * Books time on a lane, atomically.
    * @returns for how many ms the lane was booked before; undefined if the claim is refused
    */
-  claim(lane: string, claim: Claim): Promise<number | undefined>;
+  claim(lane: string, claim: RateClaim): Promise<number | undefined>;
   /** For how many ms the lane is booked. */
   bookedMs(lane: string, now: Date): Promise<number>;
 

@@ -23,7 +23,7 @@ export interface MemberIdentity {
 }
 
 /** X.509. Implemented without AWS. */
-export interface Pki {
+export interface CertificateIssuer {
   createAuthority(tenantId: string): Promise<NewAuthority>;
   /** SHA-256 of a certificate (DER), hex. */
   fingerprint(certificate: string): string;

@@ -1,4 +1,4 @@
-import type { StartFailure } from '../../features/3-maintenance/membership/start-failure-kind.ts';
+import type { StartFailureCause } from '../../features/3-maintenance/membership/start-failure-kind.ts';
 
 /** Steps that create, migrate and delete a cluster. */
 export type LifecycleStepDefinition =
@@ -18,7 +18,7 @@ export type LifecycleStepDefinition =
       readonly incarnation: number;
       readonly reason: string;
       /** Set if etcd could not start from the source. */
-      readonly startFailure?: StartFailure;
+      readonly startFailure?: StartFailureCause;
       /** The next attempt avoids this zone. */
       readonly badZone?: string;
     }

@@ -9,7 +9,7 @@ import {
 import { callerOf, nameOfCaller, requestIdOf } from '../../api-kit/caller.ts';
 import type { ApiDeps, AppDeps } from '../../api-kit/deps.ts';
 import type { Endpoint } from '../../api-kit/endpoint.ts';
-import { type Answer, type Handlers, noTenant, once } from '../../api-kit/idempotency.ts';
+import { type Answer, noTenant, once, type RouteHandlers } from '../../api-kit/idempotency.ts';
 import { ApiError, renderProblem } from '../../api-kit/problem.ts';
 import { withinTeamLimits } from '../../api-kit/team-limits.ts';
 import { withinTeam } from '../../api-kit/team-scope.ts';
@@ -98,7 +98,7 @@ async function serve(c: HonoContext, endpoint: Endpoint, appDeps: AppDeps): Prom
   // Checks `ifId`, because not every route reads the record.
   if (tenantId !== undefined && input.ifId !== undefined) await store.get(tenantId);
   const context = { deps: { ...deps, store }, caller };
-  const handlers: Handlers = {
+  const handlers: RouteHandlers = {
     run: (requestKey) => endpoint.handle(input, { ...context, ...(requestKey && { requestKey }) }),
     resume: async (requestKey) => endpoint.resume?.(input, { ...context, requestKey }),
     issuesSecretOnce: endpoint.issuesSecretOnce === true,

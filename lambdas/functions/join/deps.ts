@@ -3,7 +3,7 @@ import type { Descriptors, StorageAccess } from '../../engine/ports/buckets.ts';
 import type { Clock, Ids } from '../../engine/ports/clock.ts';
 import type { Dispatcher } from '../../engine/ports/dispatcher.ts';
 import type { MetricSink } from '../../engine/ports/metrics.ts';
-import type { KeyVault, Pki } from '../../engine/ports/pki.ts';
+import type { CertificateIssuer, KeyVault } from '../../engine/ports/pki.ts';
 import type { TaskRuntime } from '../../engine/ports/tasks.ts';
 import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import type { Cell } from '../../model/cell.ts';
@@ -15,7 +15,7 @@ export interface JoinDeps {
   readonly descriptors: Pick<Descriptors, 'get'>;
   readonly runtime: Pick<TaskRuntime, 'describe'>;
   readonly vault: Pick<KeyVault, 'decrypt'>;
-  readonly pki: Pick<Pki, 'checkMemberRequests' | 'signMemberLeaves'>;
+  readonly pki: Pick<CertificateIssuer, 'checkMemberRequests' | 'signMemberLeaves'>;
   readonly storage: StorageAccess;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;

@@ -9,7 +9,7 @@ import { updateTenant } from '../../engine/update-tenant.ts';
 import { zonesOf } from '../../model/cell.ts';
 import { expectsNoCluster } from '../../model/deletion.ts';
 import { bootWhenComplete, etcdCluster, wantedMembers, withMembers } from '../../model/members.ts';
-import { isOpen } from '../../model/record/migration.ts';
+import { isAttemptOpen } from '../../model/record/migration.ts';
 import type { Incarnation, TenantRecord } from '../../model/record/tenant.ts';
 import { checkStep } from '../../safety/check-step.ts';
 import { type Admission, admit } from './admit.ts';
@@ -154,7 +154,7 @@ function withJoined(
 
 /** Clients cannot write during a cutover, nor once a handover has sealed the old cluster, so both renew the fast retries. */
 function retryMsFor(tenant: TenantRecord, joinedAt: string, now: Date): number {
-  if (isOpen(tenant.migration?.attempt)) return fastRetryMs;
+  if (isAttemptOpen(tenant.migration?.attempt)) return fastRetryMs;
   const since = Math.max(Date.parse(joinedAt), Date.parse(tenant.handover?.stage.since ?? joinedAt));
   return now.getTime() - since < fastRetryPeriodMs ? fastRetryMs : slowRetryMs;
 }

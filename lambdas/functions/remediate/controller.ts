@@ -9,7 +9,7 @@ import { spansFor } from '../../features/2-records/backup/plan/choose.ts';
 import { readCatalogue } from '../../features/2-records/backup/steps/catalogue.ts';
 import { suspectHandlers } from '../../features/2-records/backup/steps/suspect.ts';
 import { mustListTasks } from '../../features/3-maintenance/membership/plan/index.ts';
-import { decidingBackups, needsCatalogue } from '../../features/3-maintenance/repair/plan/tie.ts';
+import { decidingBackups, tieNeedsCatalogue } from '../../features/3-maintenance/repair/plan/tie.ts';
 import { clientChangeHandlers } from '../../features/3-maintenance/repair/steps/client-changes.ts';
 import { copyHandlers } from '../../features/3-maintenance/repair/steps/copies.ts';
 import { quarantineHandlers } from '../../features/3-maintenance/repair/steps/quarantine.ts';
@@ -74,7 +74,7 @@ function remediateObserver(deps: HandoverWorkDeps): Observer {
   const observe = withListings(clock, withHashes, (tenant, observation) => {
     const spans = (all: Catalogue) => spansFor({ kind: 'newest' }, decidingBackups(tenant, all));
     const catalogue = () => readCatalogue(deps, cell.id, tenant.tenantId, spans);
-    return !handoverOf(tenant) && needsCatalogue(tenant, observation) ? { catalogue } : undefined;
+    return !handoverOf(tenant) && tieNeedsCatalogue(tenant, observation) ? { catalogue } : undefined;
   });
   return { ...observer, observe };
 }

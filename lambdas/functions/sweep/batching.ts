@@ -1,7 +1,7 @@
 import type { Clock } from '../../engine/ports/clock.ts';
 import type { SweepDeps } from '../../engine/sweep-deps.ts';
 import { repairLane } from '../../engine/turns.ts';
-import type { Claim } from '../../model/rate.ts';
+import type { RateClaim } from '../../model/rate.ts';
 
 /** The sweeps of one batch begin together, so they make the same calls at about the same moment. */
 const collectMs = 100;
@@ -24,7 +24,7 @@ function collecting<In, Out>(clock: Pick<Clock, 'sleep'>, all: (inputs: readonly
   };
 }
 
-const costOf = (claims: readonly Claim[]): number => claims.reduce((sum, { costMs }) => sum + costMs, 0);
+const costOf = (claims: readonly RateClaim[]): number => claims.reduce((sum, { costMs }) => sum + costMs, 0);
 
 /**
  * Lets the concurrent sweeps of one batch share their calls of DescribeTasks, their turns in the queue of repairs, and
@@ -35,7 +35,7 @@ export function sharedByBatch(deps: SweepDeps): SweepDeps {
   const describe = collecting(clock, (taskArns: readonly (readonly string[])[]) =>
     runtime.describe(cell, taskArns.flat()),
   );
-  const claim = collecting(clock, (claims: readonly Claim[]) =>
+  const claim = collecting(clock, (claims: readonly RateClaim[]) =>
     store.claim(repairLane, { ...claims.at(-1)!, costMs: costOf(claims) }),
   );
   let closure: ReturnType<typeof store.getZoneClosure> | undefined;

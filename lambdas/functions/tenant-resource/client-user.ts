@@ -12,7 +12,7 @@ export const accessSchema = z.object({
   auth: z.string().optional(),
   users: z.record(z.string(), permissionsSchema.loose()).optional(),
 });
-export type Access = z.infer<typeof accessSchema>;
+export type AccessSpec = z.infer<typeof accessSchema>;
 
 /** The part of the secret that names its client. */
 type Held = { readonly tenantId: string; readonly user: string } | undefined;
@@ -33,7 +33,7 @@ export const isFirstCertificate = (wanted: WantedCredentials, held: Held): boole
  */
 export function withOwnUser(
   spec: Readonly<Record<string, unknown>>,
-  { auth, users = {} }: Access,
+  { auth, users = {} }: AccessSpec,
   wanted: WantedCredentials,
   held: Held,
 ): Readonly<Record<string, unknown>> {

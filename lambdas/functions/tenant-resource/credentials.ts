@@ -9,7 +9,7 @@ import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { SecretVault } from '../../adapters/secrets-manager-vault.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
 import type { Clock } from '../../engine/ports/clock.ts';
-import { type Access, isFirstCertificate, keepPassword, userOf } from './client-user.ts';
+import { type AccessSpec, isFirstCertificate, keepPassword, userOf } from './client-user.ts';
 import type { WantedCredentials } from './request.ts';
 
 /** The contents of the secret: everything that a client needs. The field names match the API's. */
@@ -94,7 +94,7 @@ const whereOf = ({ dnsName, clusterId }: Connection, id: string | undefined): Wh
 export async function keepCredentials(
   wanted: WantedCredentials,
   deps: CredentialsDeps,
-  { id, spec }: { readonly id: string; readonly spec: Access },
+  { id, spec }: { readonly id: string; readonly spec: AccessSpec },
 ): Promise<{ where: Where; written?: string }> {
   const known = await storedIn(deps.vault, wanted.SecretArn);
   const connection = await connect(wanted.TenantId, deps.api);
@@ -150,7 +150,7 @@ export async function keepCredentials(
 async function loginOf(
   wanted: WantedCredentials,
   known: Stored | undefined,
-  { auth }: Access,
+  { auth }: AccessSpec,
   { api, createPassword }: CredentialsDeps,
 ): Promise<{ password?: string; passwordHash?: string | undefined }> {
   if (wanted.CommonName) return {};

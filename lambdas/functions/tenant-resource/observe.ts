@@ -8,7 +8,7 @@ import { operationSchema } from '../../model/operation.ts';
 import { stackResourceSchema } from '../../model/record/stack-resource.ts';
 import { accessSchema } from './client-user.ts';
 import { lookUp } from './look-up.ts';
-import { type Ask, awaitedOperation, isNew, type Progress, type Seen } from './plan.ts';
+import { type Ask, awaitedOperation, isNew, type Observed, type Progress } from './plan.ts';
 
 /** Only the fields that the plan uses, so that a newer control plane may return more. */
 const tenantSchema = z
@@ -43,14 +43,14 @@ const operationsSchema = z.object({
 });
 
 /** Reads the tenant and, if the plan needs them, its operations. */
-export async function observe(ask: Ask, progress: Progress, api: ApiClient): Promise<Seen> {
+export async function observe(ask: Ask, progress: Progress, api: ApiClient): Promise<Observed> {
   const tenantId = ask.kind === 'delete' ? ask.physicalId : ask.wanted.tenantId;
   const found = await api.call(routes.getTenant({ tenantId })).catch((error: unknown) => {
     if (error instanceof ApiRefusal && error.code === 'not-found') return error;
     throw error;
   });
   if (found instanceof ApiRefusal) return found.movedTo ? { movedTo: found.movedTo } : {};
-  const tenant = tenantSchema.parse(found) as unknown as NonNullable<Seen['tenant']>;
+  const tenant = tenantSchema.parse(found) as unknown as NonNullable<Observed['tenant']>;
   const needsCreator = isNew(ask) && !progress.created;
   const needsOperation = progress.operationId !== undefined && awaitedOperation(tenant, progress) === null;
   if (!needsCreator && !needsOperation) return { tenant };

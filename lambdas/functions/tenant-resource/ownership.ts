@@ -4,7 +4,7 @@
 import type { ApiClient } from '../../../client/api/client.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import type { CustomResourceEvent } from '../../model/custom-resource.ts';
-import { type Ask, isNew, type Progress, type Seen } from './plan.ts';
+import { type Ask, isNew, type Observed, type Progress } from './plan.ts';
 
 export interface OwnershipDeps {
   readonly api: ApiClient;
@@ -13,7 +13,7 @@ export interface OwnershipDeps {
   readonly roleName: string;
 }
 
-type Tenant = NonNullable<Seen['tenant']>;
+type Tenant = NonNullable<Observed['tenant']>;
 
 const resourceOf = ({ StackId, LogicalResourceId }: CustomResourceEvent): string =>
   `${StackId}/${LogicalResourceId}`;
@@ -52,7 +52,7 @@ export async function claim(
 }
 
 /** Records that this resource no longer manages the tenant. */
-export async function release(
+export async function releaseTenant(
   event: CustomResourceEvent,
   tenantId: string,
   tenant: Tenant,

@@ -50,7 +50,7 @@ export type Whose = 'own' | 'other' | 'unknown';
 
 type OperationRef = NonNullable<TenantDocument['operation']>;
 
-export interface Seen {
+export interface Observed {
   readonly tenant?: Pick<
     TenantDocument,
     'phase' | 'reason' | 'operation' | 'remediation' | 'spec' | 'createdAt' | 'id' | 'restoredFrom'
@@ -98,7 +98,7 @@ export const isNew = (ask: Ask): boolean =>
 const skewMs = 5_000;
 
 /** Whether this request created the tenant, even if the API's response was lost. */
-export const hasMade = (seen: Seen, progress: Progress, roleName: string): boolean =>
+export const hasMade = (seen: Observed, progress: Progress, roleName: string): boolean =>
   isBy(seen.creator, roleName) &&
   seen.tenant?.phase !== 'deleting' &&
   Date.parse(seen.tenant?.createdAt ?? '') >= Date.parse(progress.startedAt) - skewMs;
@@ -107,7 +107,7 @@ export const hasMade = (seen: Seen, progress: Progress, roleName: string): boole
 export const isBy = (arn: string | undefined, roleName: string): boolean => roleOf(arn) === roleName;
 
 /** Level-triggered: the same observation always gives the same move. */
-export function plan(ask: Ask, seen: Seen, progress: Progress, roleName: string, now: Date): Move {
+export function plan(ask: Ask, seen: Observed, progress: Progress, roleName: string, now: Date): Move {
   const { tenant } = seen;
   const { tenantId, timeoutMs } = ask.wanted;
   const minutes = Math.round(timeoutMs / 60_000);
@@ -137,7 +137,7 @@ export function plan(ask: Ask, seen: Seen, progress: Progress, roleName: string,
   return planSpec(tenantId, { ...seen, tenant }, progress, { now, deadline, wait });
 }
 
-function planMoved(ask: Ask, { tenant, movedTo = tenant?.departure?.to }: Seen): Move | undefined {
+function planMoved(ask: Ask, { tenant, movedTo = tenant?.departure?.to }: Observed): Move | undefined {
   if (movedTo === undefined || isNew(ask)) return undefined;
   const what = tenant?.departure ? describeDeparture(tenant.departure) : describeSuccessor(movedTo);
   const advice = `Once the move is finished, deploy the stack against that deployment, with tenantName: '${movedTo.tenantId}' and adopt: true.`;
@@ -147,7 +147,7 @@ function planMoved(ask: Ask, { tenant, movedTo = tenant?.departure?.to }: Seen):
   };
 }
 
-type SeenTenant = Seen & Required<Pick<Seen, 'tenant'>>;
+type SeenTenant = Observed & Required<Pick<Observed, 'tenant'>>;
 
 /** Why the stack cannot manage the existing tenant. */
 function whyNotManaged(ask: Ask, seen: SeenTenant, progress: Progress, roleName: string): string | undefined {
@@ -171,7 +171,7 @@ const harmlessKinds: readonly string[] = ['scale', 'resize', 'patch', 'replace',
 
 /** The tenant's operation, unless the API has taken the template's spec and that operation has nothing to do with it. */
 export function awaitedOperation(
-  { operation, aside }: NonNullable<Seen['tenant']>,
+  { operation, aside }: NonNullable<Observed['tenant']>,
   { answer, operationId }: Progress,
 ): OperationRef | null {
   const isAnswered = answer === 'agreed' || answer === 'accepted';
@@ -208,12 +208,12 @@ function planSpec(
 }
 
 /** Whether the operation is deferred until the maintenance window. */
-const mayWait = ({ aside }: NonNullable<Seen['tenant']>, { kind, operationId }: OperationRef): boolean =>
+const mayWait = ({ aside }: NonNullable<Observed['tenant']>, { kind, operationId }: OperationRef): boolean =>
   heedsWindow.includes(kind) && aside.some((waiting) => waiting.operationId === operationId);
 
 function planDelete(
   tenantId: string,
-  { tenant, whose, keptBecause }: Seen,
+  { tenant, whose, keptBecause }: Observed,
   { answer }: Progress,
   wait: (why: string) => Move,
 ): Move {

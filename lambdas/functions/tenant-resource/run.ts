@@ -9,17 +9,17 @@ import { accessSchema, withOwnUser } from './client-user.ts';
 import { type CredentialsDeps, keepCredentials, storedIn, type Where } from './credentials.ts';
 import { lookUp } from './look-up.ts';
 import { observe } from './observe.ts';
-import { claim, type OwnershipDeps, reasonToKeep, release } from './ownership.ts';
+import { claim, type OwnershipDeps, reasonToKeep, releaseTenant } from './ownership.ts';
 import { put, remove, unprotect } from './perform.ts';
 import {
   type Ask,
   hasMade,
   isNew,
   isRefused,
+  type Observed,
   type Progress,
   plan,
   refusedId,
-  type Seen,
   type Whose,
 } from './plan.ts';
 import { readRequest, type WantedCredentials } from './request.ts';
@@ -30,7 +30,7 @@ export interface RunDeps extends CredentialsDeps, OwnershipDeps {
   readonly remainingMs: () => number;
 }
 
-export type Outcome =
+export type RunResult =
   | { readonly kind: 'answer'; readonly answer: CustomResourceAnswer }
   /** This invocation is about to time out; continue in a new one. */
   | { readonly kind: 'continue'; readonly progress: Progress };
@@ -44,7 +44,7 @@ export async function run(
   event: CustomResourceEvent,
   begun: Progress | undefined,
   deps: RunDeps,
-): Promise<Outcome> {
+): Promise<RunResult> {
   const { log, clock } = deps;
   const startedAt = clock.now().toISOString();
   const fallback =
@@ -97,7 +97,7 @@ async function advance(
   before: Progress,
   credentials: WantedCredentials,
   deps: RunDeps,
-): Promise<Step | Extract<Outcome, { kind: 'answer' }>> {
+): Promise<Step | Extract<RunResult, { kind: 'answer' }>> {
   let progress = before;
   try {
     const seen = await observe(ask, progress, deps.api);
@@ -118,7 +118,7 @@ async function advance(
         return { progress: await remove(ask, progress, deps.api) };
       case 'release':
         deps.log.info(move.note, { tenantId: ask.wanted.tenantId });
-        await release(event, move.tenantId, tenant!, deps);
+        await releaseTenant(event, move.tenantId, tenant!, deps);
         return succeed(move.tenantId);
       case 'unprotect':
         return { progress: await unprotect(ask, progress, deps.api) };
@@ -143,7 +143,7 @@ async function advance(
 /** Whether the tenant that a resource already has is still the stack's own. Undefined for a new resource. */
 async function ownerOf(
   ask: Ask,
-  tenant: Seen['tenant'],
+  tenant: Observed['tenant'],
   progress: Progress,
   credentials: WantedCredentials,
   deps: RunDeps,
@@ -158,7 +158,7 @@ async function ownerOf(
 async function finish(
   event: CustomResourceEvent,
   ask: Ask,
-  tenant: Seen['tenant'],
+  tenant: Observed['tenant'],
   progress: Progress,
   credentials: WantedCredentials,
   deps: RunDeps,
@@ -219,7 +219,7 @@ async function fail(
   progress: Progress,
   fallback: string,
   deps: RunDeps,
-): Promise<Extract<Outcome, { kind: 'answer' }>> {
+): Promise<Extract<RunResult, { kind: 'answer' }>> {
   const answer = (physicalId: string) =>
     ({ kind: 'answer', answer: { status: 'FAILED', physicalId, reason } }) as const;
   deps.log.warn('failed', { tenantId: ask?.wanted.tenantId, reason });
@@ -242,7 +242,7 @@ async function fail(
 const succeed = (
   physicalId: string,
   data?: Record<string, string>,
-): Extract<Outcome, { kind: 'answer' }> => ({
+): Extract<RunResult, { kind: 'answer' }> => ({
   kind: 'answer',
   answer: { status: 'SUCCESS', physicalId, ...(data ? { data } : {}) },
 });

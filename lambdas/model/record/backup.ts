@@ -6,12 +6,12 @@ import { periodSchema, streamGapSchema } from '../../../contracts/wire/stream-ga
 /** The backup state in a tenant's record. The catalogue is stored in separate items (features/2-records/backup/backup.ts). */
 
 /** Identifies a state of etcd's users, as a nanny reports it. A field is absent if it was not known. */
-const usersStateSchema = z.strictObject({
+const authStateSchema = z.strictObject({
   authRevision: z.number().optional(),
   isAuthEnabled: z.boolean().optional(),
 });
 
-export type UsersState = z.infer<typeof usersStateSchema>;
+export type AuthState = z.infer<typeof authStateSchema>;
 
 /** A requested full snapshot. The request is removed once a snapshot that began after `since` is published. */
 export const wantedBackupSchema = z.strictObject({
@@ -31,7 +31,7 @@ export const runningBackupSchema = z.strictObject({
   operationId: z.string().optional(),
   startedAt: isoTimeSchema,
   /** The users before the backup began. */
-  ...usersStateSchema.shape,
+  ...authStateSchema.shape,
 });
 
 /** The newest full snapshot. */
@@ -45,7 +45,7 @@ export const lastBackupSchema = z.strictObject({
   contentAt: isoTimeSchema,
   endedAt: isoTimeSchema,
   /** The backup holds these users, or newer ones. */
-  ...usersStateSchema.shape,
+  ...authStateSchema.shape,
   /** Uncompressed bytes of the deltas that were shipped since. */
   deltaBytes: z.int().optional(),
 });
@@ -82,7 +82,7 @@ export const backupsSchema = z.strictObject({
   running: runningBackupSchema.optional(),
   last: lastBackupSchema.optional(),
   /** The newest users that a member has shown. Absent while they are those of an empty cluster. */
-  users: usersStateSchema.extend({ incarnation: z.int().min(1) }).optional(),
+  users: authStateSchema.extend({ incarnation: z.int().min(1) }).optional(),
   /** The backup that an operation waited for. */
   taken: z.strictObject({ operationId: z.string(), backupId: z.string() }).optional(),
   /** The snapshot that this operation takes is to be kept. */

@@ -8,7 +8,7 @@ const sizeSchema = z.strictObject({
 });
 
 /** The last measurement of a tenant's database. */
-export const usageSchema = sizeSchema.extend({
+export const databaseUsageSchema = sizeSchema.extend({
   /** The part of that file that holds keys and uncompacted history. */
   inUseBytes: z.number(),
   revision: z.int(),
@@ -20,4 +20,4 @@ export const usageSchema = sizeSchema.extend({
   baselines: z.array(sizeSchema).max(2),
 });
 
-export type Usage = z.infer<typeof usageSchema>;
+export type DatabaseUsage = z.infer<typeof databaseUsageSchema>;

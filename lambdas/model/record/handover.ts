@@ -28,7 +28,7 @@ const stageSchema = z.discriminatedUnion('name', [
   z.strictObject({ name: z.literal('verify'), since }),
   /**
    * The source is decided. Without `source`, it is the seed. `failure`: how etcd failed to start from it last time, as the
-   * `kind` of a `StartFailure`. Any other text equals no kind, and so costs one more attempt.
+   * `kind` of a `StartFailureCause`. Any other text equals no kind, and so costs one more attempt.
    */
   z.strictObject({
     name: z.literal('start'),

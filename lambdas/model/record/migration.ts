@@ -87,7 +87,7 @@ export const membersUntil = (now: Date): string =>
   new Date(now.getTime() + waitingHours * 3_600_000).toISOString();
 
 /** Whether the attempt can still succeed or fail. */
-export const isOpen = (attempt: Attempt | undefined): boolean =>
+export const isAttemptOpen = (attempt: Attempt | undefined): boolean =>
   attempt?.state === 'copying' ||
   attempt?.state === 'restoring' ||
   (attempt?.state === 'verified' && attempt.kind === 'cutover');

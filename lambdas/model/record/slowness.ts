@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema, zoneNameSchema } from '../../../contracts/spec/names.ts';
-import { type Change, writerOf } from '../part.ts';
+import { type PartChange, writerOf } from '../part.ts';
 
 const event = z.strictObject({ member: memberNameSchema, at: isoTimeSchema });
 
@@ -27,7 +27,7 @@ export const slownessSchema = z.strictObject({
 });
 
 export type SlownessState = z.infer<typeof slownessSchema>;
-export type SlownessChange = Change<SlownessState>;
+export type SlownessChange = PartChange<SlownessState>;
 
 const withSlowness = writerOf('slowness', slownessSchema);
 

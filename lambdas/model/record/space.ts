@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { writerOf } from '../part.ts';
-import { usageSchema } from './database-usage.ts';
+import { databaseUsageSchema } from './database-usage.ts';
 
 export const spaceSchema = z.strictObject({
   /** The leader's `dbSizeInUse`: keys and uncompacted history, without free pages. Accurate to a `dataSizeStep`. */
   dataBytes: z.number().optional(),
-  usage: usageSchema.optional(),
+  usage: databaseUsageSchema.optional(),
   /** When reclaiming space last failed to help. The next attempt follows after a pause. */
   triedAt: isoTimeSchema.optional(),
 });

@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { TransientError } from '../../../contracts/lib/errors.ts';
 import { passwordHashIn } from '../../../contracts/rebuild/auth.ts';
 import { rootUser } from '../../../contracts/spec/users.ts';
-import type { OrderedUser, UsersAnswer, UsersOrder } from '../../../contracts/wire/users.ts';
+import type { UsersAnswer, UsersOrder, WantedUser } from '../../../contracts/wire/users.ts';
 import { readLive } from '../disk/live-read.ts';
 import type { Permission } from '../etcd/auth-messages.ts';
 import type { EtcdClient } from '../etcd/client.ts';
@@ -78,7 +78,7 @@ async function all(changes: readonly Promise<void>[]): Promise<void> {
 }
 
 /** `etcdctl user delete` leaves the role. If a new cluster lacks both, its data is from before the user. */
-const isDeleted = ({ name, state }: OrderedUser, { mode }: UsersOrder, { users, roles }: Existing): boolean =>
+const isDeleted = ({ name, state }: WantedUser, { mode }: UsersOrder, { users, roles }: Existing): boolean =>
   state === 'applied' && !users.includes(name) && (mode !== 'first' || roles.includes(roleOf(name)));
 
 const rolesOf = async (etcd: Etcd, name: string, { users }: Existing): Promise<readonly string[]> =>
@@ -92,7 +92,7 @@ async function removeUser(etcd: Etcd, name: string, existing: Existing): Promise
 
 async function putUser(
   etcd: Etcd,
-  user: OrderedUser,
+  user: WantedUser,
   { mode }: UsersOrder,
   existing: Existing,
 ): Promise<void> {
@@ -113,7 +113,7 @@ async function putUser(
 /** Gives the user its password, if it has one. @returns whether the user was added, and so has no roles */
 async function putLogin(
   etcd: Etcd,
-  { name, state, passwordHash }: OrderedUser,
+  { name, state, passwordHash }: WantedUser,
   mode: UsersOrder['mode'],
   exists: boolean,
 ): Promise<boolean> {
@@ -133,7 +133,7 @@ async function putLogin(
 }
 
 /** Grants before it revokes, so that a key in both the old and the new prefixes stays accessible. */
-async function putPermissions(etcd: Etcd, { name: user, read, write }: OrderedUser): Promise<void> {
+async function putPermissions(etcd: Etcd, { name: user, read, write }: WantedUser): Promise<void> {
   const name = roleOf(user);
   const { permissions: held } = await etcd.call('roleGet', { name });
   const wanted = [

@@ -3,7 +3,7 @@ import { CannotCheck } from '../../../cli/check/cannot-check.ts';
 import { accept } from '../../../cli/check/full/accept.ts';
 import { costAnHour } from '../../../cli/check/full/cost.ts';
 import type { Inventory } from '../../../cli/check/full/inventory.ts';
-import type { Run, Step } from '../../../cli/check/full/run.ts';
+import type { CheckStep, Run } from '../../../cli/check/full/run.ts';
 import type { Api } from '../../../cli/deployment/api.ts';
 import { CliError } from '../../../cli/system/errors.ts';
 
@@ -52,7 +52,7 @@ function createRun(changed: Partial<Inventory> = {}) {
   return { run, there, asked };
 }
 
-const step = (id: string, run: Step['run']): Step => ({ id, title: id, run });
+const step = (id: string, run: CheckStep['run']): CheckStep => ({ id, title: id, run });
 const never = { interrupted: () => new Promise<string>(() => {}) };
 const nothing = async () => {};
 

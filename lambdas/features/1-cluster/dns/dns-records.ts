@@ -17,13 +17,13 @@ export const isInProgress = ({ dns }: TenantRecord, name: string): boolean =>
   dns?.changes?.[name]?.operation !== undefined;
 
 /** Whether Cloud Map has confirmed the voter's DNS record, and no change has begun since. */
-export const isConfirmed = (tenant: TenantRecord, { name, dns }: MemberIn<'voting'>): boolean =>
+export const isRecordConfirmed = (tenant: TenantRecord, { name, dns }: MemberIn<'voting'>): boolean =>
   dns?.listed !== false && tenant.dns?.changes?.[name] === undefined;
 
 /** Whether the tenant's DNS name resolves, and no change of its records is unfinished. */
 export const isPublished = (tenant: TenantRecord): boolean =>
   changingNames(tenant).length === 0 &&
-  membersIn(tenant, 'voting').some((voter) => isConfirmed(tenant, voter));
+  membersIn(tenant, 'voting').some((voter) => isRecordConfirmed(tenant, voter));
 
 /** @param change undefined removes the entry */
 export function withDnsChange(

@@ -2,7 +2,7 @@
 // fail before writes stop. It is -1 if the cluster accepts no writes, and -2 in a split brain. `suppressedBy` names the
 // incidents of the whole cell, a storm of failures or a zone outage, during which the alarm does not page.
 
-import type { TenantAlarms } from '../../../model/tenant-alarm.ts';
+import type { AlarmsByKind } from '../../../model/tenant-alarm.ts';
 
 /** A tenant that cannot accept writes is checked every 30 seconds. */
 const shortPeriodSeconds = 120;
@@ -56,4 +56,4 @@ export const healthAlarms = {
       isCritical: true,
     }),
   },
-} satisfies TenantAlarms;
+} satisfies AlarmsByKind;

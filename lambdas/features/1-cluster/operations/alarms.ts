@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../../../model/tenant-alarm.ts';
+import type { AlarmsByKind } from '../../../model/tenant-alarm.ts';
 
 export const operationAlarms = {
   'operation-stuck': {
@@ -10,4 +10,4 @@ export const operationAlarms = {
       says: 'An operation or a repair is making no progress.',
     }),
   },
-} satisfies TenantAlarms;
+} satisfies AlarmsByKind;

@@ -1,10 +1,10 @@
 import type { OperationKind } from '../../../../contracts/api/operation-kinds.ts';
+import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import type { TenantSpec, Wanted } from '../../../../contracts/spec/spec.ts';
 import { isIdle } from '../../../engine/activity-of.ts';
 import { hasChangeBegun } from '../../../engine/phase.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { minorOf } from '../versions/version-rules.ts';
 import { windowOpens } from './window.ts';
 
 /**

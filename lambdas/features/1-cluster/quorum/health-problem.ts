@@ -344,7 +344,10 @@ function cannotRun(
 }
 
 /** Describes why there is no quorum, such as "m1, m2 gone". */
-export function describeLoss({ lost, unknownMembers }: Pick<QuorumLoss, 'lost' | 'unknownMembers'>): string {
+export function describeQuorumLoss({
+  lost,
+  unknownMembers,
+}: Pick<QuorumLoss, 'lost' | 'unknownMembers'>): string {
   const gone = lost.length > 0 ? [`${lost.map(({ name }) => name).join(', ')} gone`] : [];
   const added =
     unknownMembers.length > 0

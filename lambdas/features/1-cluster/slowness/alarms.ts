@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../../../model/tenant-alarm.ts';
+import type { AlarmsByKind } from '../../../model/tenant-alarm.ts';
 
 export const slownessAlarms = {
   slow: {
@@ -10,4 +10,4 @@ export const slownessAlarms = {
       says: 'A member answers slowly or the tenant is overloaded, and no automatic step has ended that.',
     }),
   },
-} satisfies TenantAlarms;
+} satisfies AlarmsByKind;

@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../../../model/tenant-alarm.ts';
+import type { AlarmsByKind } from '../../../model/tenant-alarm.ts';
 
 const quotaAlarmShare = 0.9;
 
@@ -12,4 +12,4 @@ export const spaceAlarms = {
       says: `The database uses more than ${quotaAlarmShare * 100} % of its quota, and reclaiming space has not helped.`,
     }),
   },
-} satisfies TenantAlarms;
+} satisfies AlarmsByKind;

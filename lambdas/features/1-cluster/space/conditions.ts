@@ -6,7 +6,7 @@ import type { Observation } from '../../../engine/observe/observation.ts';
 import { isAnswered } from '../../../engine/observe/observation.ts';
 import type { ConditionState } from '../../../model/record/condition.ts';
 import { isFalse, isTrue, isUnknown, noAnswer } from '../../../model/record/condition.ts';
-import type { Usage } from '../../../model/record/database-usage.ts';
+import type { DatabaseUsage } from '../../../model/record/database-usage.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { describeCeiling } from './growth.ts';
 import { quotaUsed, spaceAgainMs } from './observe.ts';
@@ -65,7 +65,7 @@ function quotaShortage(tenant: TenantRecord, used: number, shortage: string, now
     : isFalse('QuotaCeilingReached', `The database is nearly full, and ${ceiling}. ${shortage}`);
 }
 
-export function isGrowingFast(tenant: TenantRecord, usage: Usage | undefined): boolean {
+export function isGrowingFast(tenant: TenantRecord, usage: DatabaseUsage | undefined): boolean {
   const quotaBytes = quotaBytesOf(tenant);
   if (usage === undefined || usage.sizeBytes <= quotaBytes * warning.share) return false;
   return (forecastOf(usage, quotaBytes)?.fullInSeconds ?? Infinity) < warning.withinSeconds;

@@ -5,7 +5,7 @@ import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { statusOf } from '../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { Usage } from '../../../model/record/database-usage.ts';
+import type { DatabaseUsage } from '../../../model/record/database-usage.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 /** A measurement becomes the baseline at this age, so growth covers the last one to three minutes or so. */
@@ -18,10 +18,10 @@ const shortestIntervalMs = 2_000;
  * nanny sees, so a single report is enough.
  */
 export function usageFrom(
-  before: Usage | undefined,
+  before: DatabaseUsage | undefined,
   statuses: readonly NannyStatus[],
   now: Date,
-): Usage | undefined {
+): DatabaseUsage | undefined {
   const answering = statuses.filter(({ self }) => self !== undefined);
   const seen = answering.flatMap(({ view }) => view?.members.flatMap(({ status }) => status ?? []) ?? []);
   const own = answering.flatMap(({ self }) => self ?? []);
@@ -45,14 +45,21 @@ export function usageFrom(
  * Keeps two sizes at least a minute apart. If the file has shrunk, as after a defragmentation, the measurement starts
  * again.
  */
-function baselinesAfter(baselines: Usage['baselines'], size: Usage['baselines'][0]): Usage['baselines'] {
+function baselinesAfter(
+  baselines: DatabaseUsage['baselines'],
+  size: DatabaseUsage['baselines'][0],
+): DatabaseUsage['baselines'] {
   const last = baselines.at(-1);
   if (last === undefined || size.sizeBytes < last.sizeBytes) return [size];
   return Date.parse(size.at) - Date.parse(last.at) >= baselineMs ? [last, size] : baselines;
 }
 
 /** The usage according to the voters that answer. */
-export const usageSeen = (tenant: TenantRecord, observation: Observation, now: Date): Usage | undefined =>
+export const usageSeen = (
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+): DatabaseUsage | undefined =>
   usageFrom(
     tenant.space?.usage,
     membersIn(tenant, 'voting').flatMap(({ name }) => statusOf(name, tenant, observation) ?? []),
@@ -72,7 +79,7 @@ export interface Forecast {
 
 /** When the database reaches its quota at its recent rate; undefined if it is not growing, or is full already. */
 export function forecastOf(
-  { at, sizeBytes, baselines: [from] }: Usage,
+  { at, sizeBytes, baselines: [from] }: DatabaseUsage,
   quotaBytes: number,
 ): Forecast | undefined {
   if (from === undefined || sizeBytes <= from.sizeBytes || sizeBytes >= quotaBytes) return undefined;

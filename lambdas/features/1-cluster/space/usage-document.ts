@@ -25,11 +25,11 @@ export const usageDocumentSchema = z.strictObject({
 });
 
 /** The last measurement of a hibernated tenant describes members that no longer exist. */
-export const usageOf = (tenant: TenantRecord) =>
+export const databaseUsageOf = (tenant: TenantRecord) =>
   hasActivity(tenant, 'hibernated', 'moved', 'vacating') ? undefined : tenant.space?.usage;
 
 export function usageDocument(tenant: TenantRecord): z.infer<typeof usageDocumentSchema> | null {
-  const usage = usageOf(tenant);
+  const usage = databaseUsageOf(tenant);
   if (usage === undefined) return null;
   const { at, sizeBytes, inUseBytes, revision, compactRevision = null } = usage;
   const quotaBytes = quotaBytesOf(tenant);

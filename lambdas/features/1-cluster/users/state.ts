@@ -2,7 +2,7 @@
 
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { meaningOfUsers, type Permissions } from '../../../../contracts/spec/users.ts';
-import type { OrderedUser, UsersOrder } from '../../../../contracts/wire/users.ts';
+import type { UsersOrder, WantedUser } from '../../../../contracts/wire/users.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 /** A user may have a name such as `constructor`. */
@@ -51,7 +51,7 @@ export function isApplied(tenant: TenantRecord): boolean {
 export function orderFor(tenant: TenantRecord): UsersOrder {
   const change = isApplied(tenant) ? 'check' : 'change';
   const mode = awaitsFirstUsers(tenant) ? 'first' : change;
-  const users = meaningOfUsers(tenant.spec.users).map((user): OrderedUser => {
+  const users = meaningOfUsers(tenant.spec.users).map((user): WantedUser => {
     const passwordHash = passwordOf(tenant, user.name);
     return { ...user, state: stateOf(tenant, user.name), ...(passwordHash && { passwordHash }) };
   });
@@ -62,7 +62,7 @@ export function orderFor(tenant: TenantRecord): UsersOrder {
   return { mode, users, ...(isSwitched && { auth }) };
 }
 
-function stateOf(tenant: TenantRecord, name: string): OrderedUser['state'] {
+function stateOf(tenant: TenantRecord, name: string): WantedUser['state'] {
   if (hasReachedEtcd(tenant, name)) return 'applied';
   return isOffered(tenant, name) ? 'offered' : 'new';
 }

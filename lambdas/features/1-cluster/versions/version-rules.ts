@@ -1,3 +1,4 @@
+import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { Member } from '../../../model/record/member.ts';
@@ -31,8 +32,6 @@ export const divergenceOf = (version: string): string | undefined =>
   compareVersions(version, withoutEtcd18667) < 0
     ? `etcd#18667, which affects etcd ${version} and is fixed in ${withoutEtcd18667}`
     : undefined;
-
-export const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 
 /** `3.6.16` → `3.6.0`: how etcd's downgrade names its target. */
 export const minorZero = (version: string): string => `${minorOf(version)}.0`;

@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../../../model/tenant-alarm.ts';
+import type { AlarmsByKind } from '../../../model/tenant-alarm.ts';
 
 export const backupAlarms = {
   'backup-not-fresh': {
@@ -19,4 +19,4 @@ export const backupAlarms = {
       says: 'Backup verification has failed or is overdue.',
     }),
   },
-} satisfies TenantAlarms;
+} satisfies AlarmsByKind;

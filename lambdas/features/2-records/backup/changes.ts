@@ -1,13 +1,13 @@
 import type { BackupReason } from '../../../../contracts/api/backups/backup.ts';
 import type { Operation } from '../../../model/operation.ts';
-import type { UsersState } from '../../../model/record/backup.ts';
+import type { AuthState } from '../../../model/record/backup.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { lastOf } from './catalogue/last.ts';
 import { runningOf, withBackups } from './plan/turn.ts';
 import { hasNewerUsers, newestUsers } from './plan/users.ts';
 
 /** Records the users that the members have shown, if they are newer. A cluster that has not formed may be given up. */
-export function withUsersSeen(tenant: TenantRecord, users: UsersState): TenantRecord {
+export function withUsersSeen(tenant: TenantRecord, users: AuthState): TenantRecord {
   const { state, number: incarnation } = tenant.incarnation;
   const isNews = state === 'formed' && hasNewerUsers(users, newestUsers(tenant));
   return isNews ? withBackups(tenant, { users: { ...users, incarnation } }) : tenant;

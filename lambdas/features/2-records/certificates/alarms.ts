@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../../../model/tenant-alarm.ts';
+import type { AlarmsByKind } from '../../../model/tenant-alarm.ts';
 
 const certificateDays = 7;
 
@@ -12,4 +12,4 @@ export const certificateAlarms = {
       says: `A member certificate or the CA must be renewed within ${certificateDays} days, and automatic renewal has not succeeded.`,
     }),
   },
-} satisfies TenantAlarms;
+} satisfies AlarmsByKind;

@@ -137,7 +137,7 @@ export function withTrial(
 }
 
 /** The issuer and the trusted CAs that every member needs in this phase. */
-export function orderOf(rollover: Rollover | undefined): RenewOrder | undefined {
+export function renewOrderOf(rollover: Rollover | undefined): RenewOrder | undefined {
   switch (rollover?.phase) {
     case undefined:
     case 'wanted':
@@ -155,7 +155,7 @@ export function orderOf(rollover: Rollover | undefined): RenewOrder | undefined 
 export const isSameSet = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((entry) => b.includes(entry));
 
-/** The phase that follows once every member has the certificates and the trust that `orderOf` names. */
+/** The phase that follows once every member has the certificates and the trust that `renewOrderOf` names. */
 export function nextPhase(tenant: TenantRecord, now: Date): NextPhase | undefined {
   const rollover = tenant.pki?.rollover;
   switch (rollover?.phase) {

@@ -6,7 +6,7 @@ import type { Observation } from '../../../engine/observe/observation.ts';
 import type { Clock } from '../../../engine/ports/clock.ts';
 import type { Dispatcher } from '../../../engine/ports/dispatcher.ts';
 import type { NannyClient } from '../../../engine/ports/nanny.ts';
-import type { KeyVault, Pki } from '../../../engine/ports/pki.ts';
+import type { CertificateIssuer, KeyVault } from '../../../engine/ports/pki.ts';
 import type { Step } from '../../../engine/step.ts';
 import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
@@ -25,7 +25,7 @@ export interface AuthorityDeps {
   readonly nannies: Pick<NannyClient, 'status' | 'renew' | 'tryAuthority' | 'revoke'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
   readonly vault: Pick<KeyVault, 'encrypt'>;
-  readonly pki: Pick<Pki, 'createAuthority' | 'createControlPlaneLeaf' | 'fingerprint'>;
+  readonly pki: Pick<CertificateIssuer, 'createAuthority' | 'createControlPlaneLeaf' | 'fingerprint'>;
 }
 
 /** The steps of a CA rotation. Keys are encrypted immediately and never decrypted here. */

@@ -10,7 +10,7 @@ import type { Observation } from '../../../engine/observe/observation.ts';
 import type { Clock, Ids } from '../../../engine/ports/clock.ts';
 import type { Dispatcher } from '../../../engine/ports/dispatcher.ts';
 import type { NannyClient } from '../../../engine/ports/nanny.ts';
-import type { Pki } from '../../../engine/ports/pki.ts';
+import type { CertificateIssuer } from '../../../engine/ports/pki.ts';
 import type { TenantStore } from '../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -89,7 +89,7 @@ export async function noteRevoked(
 
 export interface ClientsDeps {
   readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent' | 'listClients'>;
-  readonly pki: Pick<Pki, 'fingerprint'>;
+  readonly pki: Pick<CertificateIssuer, 'fingerprint'>;
   readonly clock: Clock;
 }
 

@@ -4,7 +4,7 @@
 import type { Observation } from '../../../engine/observe/observation.ts';
 import { degradedReasonOf, withConditionList, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { namesOf } from '../../../model/members.ts';
-import type { UsersState } from '../../../model/record/backup.ts';
+import type { AuthState } from '../../../model/record/backup.ts';
 import type { Condition, ConditionState, ConditionType } from '../../../model/record/condition.ts';
 import { datedCondition } from '../../../model/record/condition.ts';
 import { disputeOf } from '../../../model/record/consistency.ts';
@@ -39,7 +39,7 @@ export interface Health {
   readonly phase: 'available' | 'degraded';
   readonly reason: string;
   readonly revision: number;
-  readonly users: UsersState;
+  readonly users: AuthState;
   /** When this was seen; absent when nothing is known of any member. */
   readonly seenAt?: string;
 }

@@ -10,7 +10,7 @@ import {
   attemptSchema,
   dangerOf,
   graceUntil,
-  isOpen,
+  isAttemptOpen,
   migrationSourceSchema,
   oldTenantSchema,
 } from '../../../model/record/migration.ts';
@@ -120,7 +120,7 @@ function stageOf(tenant: TenantRecord, now: Date): MigrationDocument['stage'] {
   // A rollback lasts while the source is still fenced, or while the tenant still has the cluster that took over.
   if (attempt?.state === 'failed' && (attempt.fence !== undefined || tenant.incarnation.state === 'formed'))
     return 'rolling-back';
-  if (isOpen(attempt)) return attempt?.kind === 'rehearsal' ? 'rehearsing' : 'cutting-over';
+  if (isAttemptOpen(attempt)) return attempt?.kind === 'rehearsal' ? 'rehearsing' : 'cutting-over';
   if (now >= new Date(membersUntil) && wantedMembers(tenant).length === 0) return 'dormant';
   return areMembersWaiting(tenant) ? 'waiting' : 'launching';
 }

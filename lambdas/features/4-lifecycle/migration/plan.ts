@@ -5,7 +5,7 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { CreateStep } from '../../../engine/step-sets.ts';
 import { waitForTaskList } from '../../../engine/waits.ts';
 import { membersIn, wantedMembers } from '../../../model/members.ts';
-import { type Attempt, isCommitted, isOpen, waitingHours } from '../../../model/record/migration.ts';
+import { type Attempt, isAttemptOpen, isCommitted, waitingHours } from '../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { blockIfOutdated } from '../../3-maintenance/membership/plan/record-waits.ts';
 
@@ -29,7 +29,7 @@ export function planMigration(
   starting: Decision<CreateStep>,
 ): Decision<CreateStep> {
   const { attempt } = tenant.migration!;
-  const failure = attempt && isOpen(attempt) && whyFailed(attempt, starting, now);
+  const failure = attempt && isAttemptOpen(attempt) && whyFailed(attempt, starting, now);
   if (failure) return step({ kind: 'fail-attempt', attempt: attempt.number, problem: failure });
 
   const reason = whyDiscarded(tenant, now);
@@ -46,7 +46,7 @@ export function planMigration(
   if (starting.kind === 'step' && starting.step.kind === 'latch-cluster')
     return beforeLatch(tenant, observation, attempt!) ?? starting;
   if (starting.kind !== 'wait' || !areMembersWaiting(tenant)) return starting;
-  return isOpen(attempt)
+  return isAttemptOpen(attempt)
     ? waitForRecord('wait-for-copy', 'the source is being copied', 5)
     : waitLong('wait-for-cutover', `the members wait for: nanny migrate ${tenant.tenantId}`, idleSeconds);
 }
@@ -63,7 +63,12 @@ export const areMembersWaiting = (tenant: TenantRecord): boolean =>
 export function whyDiscarded(tenant: TenantRecord, now: Date): string | undefined {
   const { incarnation, migration } = tenant;
   const attempt = migration?.attempt;
-  if (migration === undefined || incarnation.state === 'formed' || isOpen(attempt) || isCommitted(tenant))
+  if (
+    migration === undefined ||
+    incarnation.state === 'formed' ||
+    isAttemptOpen(attempt) ||
+    isCommitted(tenant)
+  )
     return undefined;
   // `restore` is the copy that the members were given. Its attempt is over, and the next one needs empty members.
   if (incarnation.restore !== undefined)

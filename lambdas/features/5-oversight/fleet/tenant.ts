@@ -1,6 +1,7 @@
 // Decides where one tenant stands in a fleet patch (a rollout): whether it needs the patch, may get it now or has to
 // wait. `withFleetPatch` then starts the patch in the tenant's record.
 
+import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { hasActivity, isResting } from '../../../engine/activity-of.ts';
 import { awaitsFirstCluster } from '../../../engine/phase.ts';
@@ -11,12 +12,7 @@ import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withAdjustedSpec } from '../../1-cluster/operations/adjustments.ts';
 import { deferredOf, withoutDeferred } from '../../1-cluster/operations/deferred.ts';
 import { windowOpens } from '../../1-cluster/operations/window.ts';
-import {
-  minorOf,
-  type VersionGate,
-  versionChange,
-  versionOf,
-} from '../../1-cluster/versions/version-rules.ts';
+import { type VersionGate, versionChange, versionOf } from '../../1-cluster/versions/version-rules.ts';
 import type { Rollout } from './rollout.ts';
 
 export type Standing =

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { usageOf } from '../../1-cluster/space/usage-document.ts';
+import { databaseUsageOf } from '../../1-cluster/space/usage-document.ts';
 import { wantsAlarms } from './alarms.ts';
 
 export const alarmsDocumentSchema = z.strictObject({
@@ -14,6 +14,6 @@ export const alarmsDocumentSchema = z.strictObject({
 });
 
 export const alarmsDocument = (tenant: TenantRecord): z.infer<typeof alarmsDocumentSchema> => ({
-  etcd: usageOf(tenant)?.alarms ?? [],
+  etcd: databaseUsageOf(tenant)?.alarms ?? [],
   cloudWatch: wantsAlarms(tenant) ? (tenant.alarms?.firing ?? null) : [],
 });

@@ -3,7 +3,7 @@
 // count towards the team's usage.
 
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import type { Claim } from '../../../model/team-claims.ts';
+import type { TeamClaim } from '../../../model/team-claims.ts';
 import { footprintOf, mostOf, noResources, type Resources } from './usage.ts';
 
 /**
@@ -20,12 +20,13 @@ export interface Found {
   readonly deletedId?: string | undefined;
 }
 
-export const isRecent = ({ at }: Claim, now: Date): boolean => now.getTime() - Date.parse(at) < claimLifeMs;
+export const isRecent = ({ at }: TeamClaim, now: Date): boolean =>
+  now.getTime() - Date.parse(at) < claimLifeMs;
 
 export const exists = ({ tenant, isUnreadable }: Found): boolean => (tenant ?? isUnreadable) !== undefined;
 
 /** Once the record has reached the claim's version, the request has either written it or can no longer do so. */
-const isSettled = ({ id, recordVersion }: Claim, { tenant, deletedId }: Found): boolean =>
+const isSettled = ({ id, recordVersion }: TeamClaim, { tenant, deletedId }: Found): boolean =>
   tenant === undefined ? deletedId === id : tenant.id === id && tenant.recordVersion >= recordVersion;
 
 /**
@@ -34,7 +35,7 @@ const isSettled = ({ id, recordVersion }: Claim, { tenant, deletedId }: Found): 
  * @param claims of this name
  * @returns undefined if the name is not in use
  */
-export function resourcesOf(found: Found, claims: readonly Claim[], now: Date): Resources | undefined {
+export function resourcesOf(found: Found, claims: readonly TeamClaim[], now: Date): Resources | undefined {
   const open = claims.filter((claim) => isRecent(claim, now) && !isSettled(claim, found));
   if (!exists(found) && open.length === 0) return undefined;
   return mostOf([found.tenant ? footprintOf(found.tenant) : noResources, ...open]);

@@ -1,9 +1,16 @@
 import { plural } from '../../../../contracts/api/amounts.ts';
 import type { Team } from '../../../model/team.ts';
-import { type Footprint, isLarger, noResources, type Resources, type Usage, usageOf } from './usage.ts';
+import {
+  type Footprint,
+  isLarger,
+  noResources,
+  type Resources,
+  type TeamUsage,
+  teamUsageOf,
+} from './usage.ts';
 
 /** What a request would do to one tenant. */
-export interface Change {
+export interface FootprintChange {
   readonly tenantId: string;
   /** Undefined for a new tenant. */
   readonly before: Footprint | undefined;
@@ -18,17 +25,20 @@ const amounts = {
 
 type Total = keyof typeof amounts;
 
-export const increaseOf = ({ before, after }: Change, total: Total): number =>
+export const increaseOf = ({ before, after }: FootprintChange, total: Total): number =>
   total === 'tenants' ? Number(before === undefined) : after[total] - (before ?? noResources)[total];
 
 /** Only these limits apply to a request, so a team above a limit can do everything that does not add to it. */
-export const raisedTotals = ({ limits }: Team, change: Change): Total[] =>
+export const raisedTotals = ({ limits }: Team, change: FootprintChange): Total[] =>
   (Object.keys(amounts) as Total[]).filter(
     (total) => limits[total] !== undefined && increaseOf(change, total) > 0,
   );
 
 /** Why the tenant cannot have this size. It may keep a size above the limit, unless it is started with it again. */
-export function sizeRefusal({ name, limits }: Team, { tenantId, before, after }: Change): string | undefined {
+export function sizeRefusal(
+  { name, limits }: Team,
+  { tenantId, before, after }: FootprintChange,
+): string | undefined {
   const { largestSize } = limits;
   if (largestSize === undefined || !isLarger(after.size, largestSize)) return undefined;
   // A tenant without vCPUs has no members, as when it is hibernated.
@@ -47,11 +57,11 @@ export function sizeRefusal({ name, limits }: Team, { tenantId, before, after }:
  */
 export function totalsRefusal(
   team: Team,
-  change: Change,
+  change: FootprintChange,
   others: readonly Resources[],
-  earlier: Usage = usageOf([]),
+  earlier: TeamUsage = teamUsageOf([]),
 ): string | undefined {
-  const usage = usageOf(change.before ? [...others, change.before] : others);
+  const usage = teamUsageOf(change.before ? [...others, change.before] : others);
   const exceeded = raisedTotals(team, change).filter(
     (total) => usage[total] + earlier[total] + increaseOf(change, total) > team.limits[total]!,
   );

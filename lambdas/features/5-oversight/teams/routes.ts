@@ -11,7 +11,7 @@ import type { Team } from '../../../model/team.ts';
 import { wantedSpec } from '../../1-cluster/operations/deferred.ts';
 import { billedOf } from '../usage/history.ts';
 import { type TeamDocument, teamDocumentSchema, teamListSchema } from './document.ts';
-import { footprintOf, largestOf, noResources, usageOf } from './usage.ts';
+import { footprintOf, largestOf, noResources, teamUsageOf } from './usage.ts';
 
 export const listTeams = endpoint({
   method: 'get',
@@ -61,7 +61,7 @@ async function teamDocument(reader: TeamReader, team: Team): Promise<TeamDocumen
   return {
     ...team,
     usage: {
-      ...usageOf([...tenants, ...unreadable.map(() => noResources)]),
+      ...teamUsageOf([...tenants, ...unreadable.map(() => noResources)]),
       largestSize: largestOf(tenants.map(({ size }) => size)) ?? null,
     },
     cost: { usdPerMonth, region: pricesRegion, pricesAsOf },

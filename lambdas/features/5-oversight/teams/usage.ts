@@ -22,7 +22,7 @@ export interface Footprint extends Resources {
   readonly size: SizeClass;
 }
 
-export interface Usage extends Resources {
+export interface TeamUsage extends Resources {
   readonly tenants: number;
 }
 
@@ -40,7 +40,7 @@ export const mostOf = (all: readonly Resources[]): Resources => ({
 });
 
 /** @param tenants the resources of each */
-export const usageOf = (tenants: readonly Resources[]): Usage => ({
+export const teamUsageOf = (tenants: readonly Resources[]): TeamUsage => ({
   tenants: tenants.length,
   vcpu: tenants.reduce((sum, { vcpu }) => sum + vcpu, 0),
   storageGiB: tenants.reduce((sum, { storageGiB }) => sum + storageGiB, 0),

@@ -7,7 +7,7 @@ import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
 import { membersOf } from '../../../model/members.ts';
 import { controlPlane } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { usageOf as databaseOf } from '../../1-cluster/space/usage-document.ts';
+import { databaseUsageOf } from '../../1-cluster/space/usage-document.ts';
 
 /** Missing and surplus members are temporary, so the spec's number counts as long as the tenant has or awaits a cluster. */
 export function billedOf(tenant: TenantRecord): Billed {
@@ -15,7 +15,7 @@ export function billedOf(tenant: TenantRecord): Billed {
   const isStopped =
     hasActivity(tenant, 'hibernated', 'moved', 'vacating', 'failed', 'deleting') &&
     membersOf(tenant).length === 0;
-  const bytes = databaseOf(tenant)?.sizeBytes ?? detailsOf(tenant, 'hibernated')?.source.bytes;
+  const bytes = databaseUsageOf(tenant)?.sizeBytes ?? detailsOf(tenant, 'hibernated')?.source.bytes;
   return {
     members: isStopped ? 0 : members,
     size,

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { plural } from '../../../../contracts/api/amounts.ts';
 import { requireUnexpired } from '../../../../contracts/api/pki/client-cas.ts';
 import { requireFitting } from '../../../../contracts/api/requests/spec-input.ts';
+import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { ConflictError } from '../../../../contracts/lib/errors.ts';
 import { noteOperation, resumeOperation } from '../../../api-kit/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
@@ -19,7 +20,6 @@ import { ApiError } from '../../../api-kit/problem.ts';
 import { tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
 import { documentOf } from '../../../api-kit/tenant-access.ts';
 import { requireSafeVersion } from '../../../api-kit/versions.ts';
-import { minorOf } from '../../../features/1-cluster/versions/version-rules.ts';
 import {
   type Imported,
   importOf,

@@ -6,6 +6,7 @@ import {
   type SpecInput,
   withFields,
 } from '../../../../contracts/api/requests/spec-input.ts';
+import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { accessFields } from '../../../../contracts/spec/access-fields.ts';
 import { clientCasText } from '../../../../contracts/spec/client-cas.ts';
@@ -38,7 +39,6 @@ import {
 import { quotaTooSmall } from '../../../features/1-cluster/space/observe.ts';
 import { describeUsersChange } from '../../../features/1-cluster/users/describe.ts';
 import { isApplied } from '../../../features/1-cluster/users/state.ts';
-import { minorOf } from '../../../features/1-cluster/versions/version-rules.ts';
 import { shorteningOf } from '../../../features/2-records/backup/routes/own-backups.ts';
 import { membersIn, membersOf, withMembers } from '../../../model/members.ts';
 import type { Operation } from '../../../model/operation.ts';

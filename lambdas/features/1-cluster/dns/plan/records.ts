@@ -12,13 +12,13 @@ import { needsQuarantine } from '../../../../model/record/consistency.ts';
 import type { MemberIn } from '../../../../model/record/member.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { planFirstUsers } from '../../users/plan.ts';
-import { changingNames, isConfirmed, isInProgress } from '../dns-records.ts';
+import { changingNames, isInProgress, isRecordConfirmed } from '../dns-records.ts';
 
 type Voter = MemberIn<'voting'>;
 
 /** Whether the tenant's DNS name is known to resolve to the voter. */
 export const hasRecord = (tenant: TenantRecord, { names }: Observation, voter: Voter): boolean =>
-  names.includes(voter.name) && isConfirmed(tenant, voter);
+  names.includes(voter.name) && isRecordConfirmed(tenant, voter);
 
 /**
  * Starts to add the missing DNS records of these voters, except for those whose data is suspect. It never waits, so other

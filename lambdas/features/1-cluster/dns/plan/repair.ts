@@ -17,7 +17,7 @@ import { isPropagating } from '../../health/resolved.ts';
 import { whyAvoided } from '../../quorum/avoided.ts';
 import { isUnhealthyBeyondBlip } from '../../quorum/blip.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
-import { isConfirmed } from '../dns-records.ts';
+import { isRecordConfirmed } from '../dns-records.ts';
 import { addRecords, hasRecord, leftoverNames, removeRecords } from './records.ts';
 
 /**
@@ -91,7 +91,7 @@ export function whyRecordsChange(
 
   // An operation takes the member that it replaces out of DNS on purpose, and finishes its own changes.
   if (tenant.operation !== undefined || fit.length === 0) return undefined;
-  const missing = fit.find((voter) => !isConfirmed(tenant, voter));
+  const missing = fit.find((voter) => !isRecordConfirmed(tenant, voter));
   if (missing !== undefined) return `${missing.name} serves but has no DNS record`;
   const [leftover] = leftoverNames(tenant);
   return leftover && `${leftover} has left, but its DNS record may remain`;

@@ -205,7 +205,7 @@ function spansForTime(catalogue: Catalogue, at: string): DeltaSpan[] {
  * The part of a work order that drills and restores share.
  * @param version the version of the scratch etcd
  */
-export function orderOf(
+export function workOrderOf(
   { full, until, except }: Pick<Choice, 'full' | 'until' | 'except'>,
   cell: string,
   version: string,

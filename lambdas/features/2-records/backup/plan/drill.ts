@@ -19,7 +19,7 @@ import { backupOperationOf, deferredOf } from '../../../1-cluster/operations/def
 import type { QuorumView, Voter } from '../../../1-cluster/quorum/quorum-view.ts';
 import { followWork, type WorkFailure } from '../../../1-cluster/worker/plan.ts';
 import type { Choice } from './choice.ts';
-import { chooseBackup, orderOf } from './choose.ts';
+import { chooseBackup, workOrderOf } from './choose.ts';
 import { nextDrillAt } from './schedule.ts';
 import { shippingMemberOf } from './turn.ts';
 
@@ -109,7 +109,7 @@ function beginDrill(
     revision,
     witness: witness.name,
     zone: witness.zone,
-    order: { ...orderOf(choice, tenant.cell, tenant.spec.version), until: { revision } },
+    order: { ...workOrderOf(choice, tenant.cell, tenant.spec.version), until: { revision } },
   });
 }
 

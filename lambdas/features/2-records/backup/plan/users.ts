@@ -4,7 +4,7 @@
 import type { NannyStatus } from '../../../../../contracts/wire/admin.ts';
 import { statusOf } from '../../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
-import type { UsersState } from '../../../../model/record/backup.ts';
+import type { AuthState } from '../../../../model/record/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { lastOf } from '../catalogue/last.ts';
 
@@ -12,14 +12,14 @@ import { lastOf } from '../catalogue/last.ts';
  * Grows with each change. Switching authentication on is the only change that keeps the auth revision (`AuthEnable` and
  * `AuthDisable` in etcd's server/auth/store.go). An unknown state counts as that of an empty cluster.
  */
-const rankOf = ({ authRevision = 1, isAuthEnabled = false }: UsersState = {}): number =>
+const rankOf = ({ authRevision = 1, isAuthEnabled = false }: AuthState = {}): number =>
   2 * authRevision + Number(isAuthEnabled);
 
-export const hasNewerUsers = (state: UsersState | undefined, than: UsersState | undefined): boolean =>
+export const hasNewerUsers = (state: AuthState | undefined, than: AuthState | undefined): boolean =>
   rankOf(state) > rankOf(than);
 
 /** Only the fields of the state. */
-export const usersStateOf = ({ authRevision, isAuthEnabled }: UsersState = {}): UsersState => ({
+export const usersStateOf = ({ authRevision, isAuthEnabled }: AuthState = {}): AuthState => ({
   ...(authRevision !== undefined && { authRevision }),
   ...(isAuthEnabled !== undefined && { isAuthEnabled }),
 });
@@ -28,12 +28,12 @@ export const usersStateOf = ({ authRevision, isAuthEnabled }: UsersState = {}): 
 export function newestUsers(
   { backups, incarnation }: TenantRecord,
   statuses: readonly NannyStatus[] = [],
-): UsersState {
+): AuthState {
   const current = [backups?.users, ...statuses].filter((each) => each?.incarnation === incarnation.number);
   return usersStateOf(current.sort((a, b) => rankOf(b) - rankOf(a))[0]);
 }
 
-export const observedUsers = (tenant: TenantRecord, observation: Observation): UsersState =>
+export const observedUsers = (tenant: TenantRecord, observation: Observation): AuthState =>
   newestUsers(
     tenant,
     Object.keys(tenant.members).flatMap((name) => statusOf(name, tenant, observation) ?? []),

@@ -11,7 +11,7 @@ import { type Decision, step } from '../../../../engine/step.ts';
 import type { MembershipStep } from '../../../../engine/step-sets.ts';
 import { membersIn } from '../../../../model/members.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { isConfirmed as hasConfirmedDnsRecord } from '../../../1-cluster/dns/dns-records.ts';
+import { isRecordConfirmed } from '../../../1-cluster/dns/dns-records.ts';
 import { refusesClients } from '../../../1-cluster/quorum/avoided.ts';
 import { type QuorumView, quorumView } from '../../../1-cluster/quorum/quorum-view.ts';
 import { reassignStream } from '../../../2-records/backup/plan/stream.ts';
@@ -92,7 +92,7 @@ function removeWithoutDrain(
   const staying = view.voters.filter((voter) => voter !== leaving);
   const canTakeOver =
     staying.every((voter) => view.healthy.includes(voter)) &&
-    staying.some((voter) => hasConfirmedDnsRecord(tenant, voter));
+    staying.some((voter) => isRecordConfirmed(tenant, voter));
   if (!canTakeOver || view.unsure.length > 0) return undefined;
 
   // The cluster has a voter too many, so a member that is still joining is given up before that voter is removed.

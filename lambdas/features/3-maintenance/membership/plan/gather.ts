@@ -18,7 +18,7 @@ import type { Incarnation, TenantRecord } from '../../../../model/record/tenant.
 import { failureOf, shortageOf } from '../../../1-cluster/quorum/failing.ts';
 import { dropStuck, zonesForMissing } from '../../../1-cluster/zones/plan/placement.ts';
 import { joinLimitMs } from '../join-limit.ts';
-import { type StartFailure, startFailureOf } from '../start-failure-kind.ts';
+import { type StartFailureCause, startFailureOf } from '../start-failure-kind.ts';
 import { mayHaveUnsavedTask } from './clear-leaving.ts';
 import { grow } from './grow.ts';
 import { blockIfOutdated } from './record-waits.ts';
@@ -155,7 +155,7 @@ function etcdIdsOf({ initialCluster }: Booting, serving: Serving): Record<string
 interface Failure {
   reason: string;
   badZone?: string;
-  startFailure?: StartFailure;
+  startFailure?: StartFailureCause;
 }
 
 /** Why the current attempt can no longer succeed. Before the latch there is no data to save, so it starts again. */

@@ -1,10 +1,11 @@
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
 import type { Decision } from '../../../../engine/step.ts';
 import type { MembershipStep } from '../../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../../1-cluster/operations/plan.ts';
 import { dataBytesOf, quotaTooSmall } from '../../../1-cluster/space/observe.ts';
-import { minorOf, versionOf } from '../../../1-cluster/versions/version-rules.ts';
+import { versionOf } from '../../../1-cluster/versions/version-rules.ts';
 import type { MembershipContext } from './choose.ts';
 import { converge, finishChange, isConverged, preflight, quorumView, waitLong } from './index.ts';
 

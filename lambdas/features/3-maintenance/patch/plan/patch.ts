@@ -1,14 +1,10 @@
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
 import type { Decision } from '../../../../engine/step.ts';
 import type { PatchStep } from '../../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../../1-cluster/operations/plan.ts';
-import {
-  minorOf,
-  type VersionGate,
-  versionChange,
-  versionOf,
-} from '../../../1-cluster/versions/version-rules.ts';
+import { type VersionGate, versionChange, versionOf } from '../../../1-cluster/versions/version-rules.ts';
 import { backedUp } from '../../../2-records/backup/plan/backed-up.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
 import {

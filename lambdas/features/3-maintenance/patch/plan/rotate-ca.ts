@@ -27,7 +27,7 @@ import {
 import {
   isGraceOver,
   nextPhase,
-  orderOf,
+  renewOrderOf,
   stillToChange,
   untried,
 } from '../../../2-records/certificates/ca.ts';
@@ -56,7 +56,7 @@ export function rotateCa(
     return endOperation(tenant, stillToChange(tenant, now));
   }
   const view = quorumView(tenant, observation, now);
-  const order = orderOf(rollover);
+  const order = renewOrderOf(rollover);
   const votersIn = (state: ReturnType<typeof certificatesOf>): Voter[] =>
     view.voters.filter(({ name }) => order && certificatesOf(name, tenant, observation, order) === state);
   const restarting = nextInTurn(votersIn('to-restart'), view);

@@ -7,6 +7,7 @@
 // No member can join while the downgrade is enabled. If one is lost meanwhile, the downgrade is therefore cancelled. A
 // repair replaces the member, and this plan then starts again from the versions that are running.
 
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import { statusOf } from '../../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
@@ -21,7 +22,7 @@ import {
   quorumView,
   type Voter,
 } from '../../../1-cluster/quorum/quorum-view.ts';
-import { minorOf, minorZero, versionOf } from '../../../1-cluster/versions/version-rules.ts';
+import { minorZero, versionOf } from '../../../1-cluster/versions/version-rules.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
 import { nameVoters } from '../../membership/plan/index.ts';

@@ -14,7 +14,7 @@ import { revisionsOf } from '../../../1-cluster/consistency/observe.ts';
 import { groupsOf, verdictOf } from '../../../1-cluster/consistency/verdict.ts';
 import type { QuorumView } from '../../../1-cluster/quorum/quorum-view.ts';
 import { followWork } from '../../../1-cluster/worker/plan.ts';
-import { chooseBackup, orderOf } from '../../../2-records/backup/plan/choose.ts';
+import { chooseBackup, workOrderOf } from '../../../2-records/backup/plan/choose.ts';
 
 type ConsultedBackup = NonNullable<Dispute['backup']>;
 
@@ -34,7 +34,7 @@ export const isConsultingBackup = (tenant: TenantRecord): boolean =>
   backupBeingConsulted(tenant) !== undefined;
 
 /** Whether there is a tie for which a backup has yet to be chosen. The plan then needs the catalogue of backups. */
-export function needsCatalogue(tenant: TenantRecord, { hashes }: Observation): boolean {
+export function tieNeedsCatalogue(tenant: TenantRecord, { hashes }: Observation): boolean {
   const dispute = disputeOf(tenant);
   const hasVerifiedBackup = tenant.backups?.proof !== undefined;
   if (dispute === undefined || hashes === undefined || !hasVerifiedBackup) return false;
@@ -86,7 +86,7 @@ function consultBackup(
 ): Decision<RepairStep> | undefined {
   const { catalogue } = observation;
   const [healthyVoter] = view.healthy;
-  if (catalogue === undefined || healthyVoter === undefined || !needsCatalogue(tenant, observation))
+  if (catalogue === undefined || healthyVoter === undefined || !tieNeedsCatalogue(tenant, observation))
     return undefined;
   const choice = chooseBackup({ kind: 'newest' }, decidingBackups(tenant, catalogue));
   if (choice.kind === 'none' || choice.doubt !== undefined) return undefined;
@@ -98,7 +98,7 @@ function consultBackup(
     return step({ kind: 'end-work', name: work.name, reason: 'a repair needs a worker' });
 
   const { revision, full } = choice;
-  const order = { ...orderOf(choice, tenant.cell, tenant.spec.version), until: { revision } };
+  const order = { ...workOrderOf(choice, tenant.cell, tenant.spec.version), until: { revision } };
   return step({ kind: 'consult-backup', backupId: full.backupId, revision, zone: healthyVoter.zone, order });
 }
 

@@ -15,7 +15,11 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withFailedZone, withoutBadZone, withRebalanceTried } from '../../../../model/record/zones.ts';
 import { withAdjustedSpec } from '../../../1-cluster/operations/adjustments.ts';
 import { withFixed } from '../../../1-cluster/operations/deferred.ts';
-import { describeLoss, quorumLoss, withUnhealthySince } from '../../../1-cluster/quorum/health-problem.ts';
+import {
+  describeQuorumLoss,
+  quorumLoss,
+  withUnhealthySince,
+} from '../../../1-cluster/quorum/health-problem.ts';
 import { assessHealth, type Health, withHealth } from '../../../2-records/status/assess.ts';
 import { quorumView } from '../../membership/plan/index.ts';
 import { changingRepair, withoutRepair, withQuorumLost } from '../changes.ts';
@@ -41,7 +45,7 @@ export function repairHandlers(deps: RemediateDeps) {
       const back = quorumView(known, observation, now).holds;
       return {
         message: lost
-          ? `No quorum: ${loss ? describeLoss(loss) : 'a majority of the members is gone'}.`
+          ? `No quorum: ${loss ? describeQuorumLoss(loss) : 'a majority of the members is gone'}.`
           : back
             ? 'Quorum is back.'
             : 'It is no longer certain that a majority of the members is gone; the repair waits for quorum.',

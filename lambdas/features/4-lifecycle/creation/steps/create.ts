@@ -3,7 +3,7 @@ import { withoutBackoff } from '../../../../engine/backoff.ts';
 import type { Descriptors } from '../../../../engine/ports/buckets.ts';
 import type { Clock, Ids } from '../../../../engine/ports/clock.ts';
 import type { NameRegistry } from '../../../../engine/ports/dns.ts';
-import type { KeyVault, Pki } from '../../../../engine/ports/pki.ts';
+import type { CertificateIssuer, KeyVault } from '../../../../engine/ports/pki.ts';
 import type { TaskRuntime } from '../../../../engine/ports/tasks.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
@@ -22,7 +22,7 @@ export interface CreateDeps {
   readonly names: NameRegistry;
   readonly descriptors: Pick<Descriptors, 'get'>;
   readonly vault: KeyVault;
-  readonly pki: Pki;
+  readonly pki: CertificateIssuer;
   readonly ids: Ids;
   readonly clock: Clock;
   readonly store: Pick<TenantStore, 'putBackup'>;

@@ -14,14 +14,14 @@ import { describeVoters, type QuorumView, quorumView } from '../../../1-cluster/
 import { whyRecordIsOutdated } from '../../../3-maintenance/membership/outdated-record.ts';
 import { blockIfOutdated } from '../../../3-maintenance/membership/plan/record-waits.ts';
 import { planHandover } from '../../handover/plan/plan.ts';
-import type { Place } from '../../handover/plan/situation.ts';
+import type { LaunchOptions } from '../../handover/plan/situation.ts';
 import { hasWritesToSave } from '../changes.ts';
 
 export function planFinalBackup(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  place: Place,
+  place: LaunchOptions,
 ): Decision<RestoreStep | 'begin-removal'> {
   if (!hasWritesToSave(tenant)) return step({ kind: 'begin-removal' });
   const handover = handoverOf(tenant);

@@ -3,7 +3,7 @@ import { quorumLoss } from '../../../1-cluster/quorum/health-problem.ts';
 import { isTooNew } from '../../../1-cluster/versions/version-rules.ts';
 import type { Assessment } from './candidates.ts';
 import { launchNext } from './next-members.ts';
-import type { Next, Place, Situation } from './situation.ts';
+import type { LaunchOptions, Next, Situation } from './situation.ts';
 import { makeSource } from './source.ts';
 
 /**
@@ -17,7 +17,11 @@ import { makeSource } from './source.ts';
  *
  * @returns a step or undefined, but never a wait, because the caller is already waiting for the approval
  */
-export function prepareAhead(situation: Situation, { best }: Assessment, place: Place): Next | undefined {
+export function prepareAhead(
+  situation: Situation,
+  { best }: Assessment,
+  place: LaunchOptions,
+): Next | undefined {
   const { tenant, observation, now, handover } = situation;
   const isSilent = !isAnswered(observation) && quorumLoss(tenant, observation, now)?.mayServe;
   const isHeld = handover.isHeldInStorm || tenant.spec.recovery === 'approve';

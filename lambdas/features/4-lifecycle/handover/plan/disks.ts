@@ -12,10 +12,10 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { hasLeftCluster, isOfAnotherTenant, isOfMemberOrWorker } from '../../../1-cluster/disks/ownership.ts';
 import { isSuspectMember } from '../../../2-records/backup/plan/suspect.ts';
 import { type DataMember, dataMembers, witnessesOf } from '../witnesses.ts';
-import { blocked, type Next, type Place, type Situation } from './situation.ts';
+import { blocked, type LaunchOptions, type Next, type Situation } from './situation.ts';
 
 /** The disks that may hold the tenant's data. The likely newest comes first, because the others then need no upload. */
-export function disksOf(situation: Situation, listed: readonly Disk[], { zones }: Place): KeptDisk[] {
+export function disksOf(situation: Situation, listed: readonly Disk[], { zones }: LaunchOptions): KeptDisk[] {
   const { tenant, handover } = situation;
   const disks = listed.filter((disk) => disk.state !== 'gone' && !isOfAnotherTenant(tenant, disk));
   // The record has no zone for a member that is gone. A worker reads a snapshot, which it can do in any zone.

@@ -5,6 +5,7 @@
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import type { LogPosition } from '../../../../../contracts/etcd/raft-log.ts';
 import { bumpFor } from '../../../../../contracts/etcd/revisions.ts';
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import type { WorkResult } from '../../../../../contracts/wire/work-order.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
 import { step } from '../../../../engine/step.ts';
@@ -13,7 +14,6 @@ import { membersOf } from '../../../../model/members.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
 import { requiredRevisionOf } from '../../../../model/record/handover.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { minorOf } from '../../../1-cluster/versions/version-rules.ts';
 import type { WorkFailure } from '../../../1-cluster/worker/plan.ts';
 import { workTowards } from '../../../2-records/restore-source/plan/prepare.ts';
 import { type Candidate, liveMemberOf } from './candidate.ts';

@@ -12,9 +12,9 @@ import {
 } from '../../../../model/record/handover.ts';
 import type { RestoreSource } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import type { StartFailure } from '../../../3-maintenance/membership/start-failure-kind.ts';
+import type { StartFailureCause } from '../../../3-maintenance/membership/start-failure-kind.ts';
 
-export function withFailedStart(tenant: TenantRecord, failure: StartFailure, now: Date): TenantRecord {
+export function withFailedStart(tenant: TenantRecord, failure: StartFailureCause, now: Date): TenantRecord {
   const handover = handoverOf(tenant);
   if (handover?.stage.name !== 'start' || handover.stage.source === undefined) return tenant;
   const { source, failure: previousKind } = handover.stage;

@@ -22,7 +22,7 @@ import type { Assessment } from './candidates.ts';
 import { finishedMembers, isDataFinal } from './current-listing.ts';
 import { awaitDetached, disksOf } from './disks.ts';
 import { isOfEarlierCluster } from './earlier-cluster.ts';
-import { endWork, type Next, type Place, type Situation } from './situation.ts';
+import { endWork, type LaunchOptions, type Next, type Situation } from './situation.ts';
 
 /** Whether the backups and disks have to be listed. Without any source they are listed again, as an upload may arrive. */
 export function lacksListing({ best, isComplete, pendingDisks, listing }: Assessment): boolean {
@@ -39,7 +39,11 @@ export function mayHaveDisks({ tenant, handover }: Situation): boolean {
 }
 
 /** Adds the observed backups and disks to the listing. @returns undefined if the observation has nothing new */
-export function noteSources(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+export function noteSources(
+  situation: Situation,
+  assessment: Assessment,
+  place: LaunchOptions,
+): Next | undefined {
   if (!lacksListing(assessment)) return undefined;
   const { observation, now } = situation;
   const { listing, unreadMembers } = assessment;

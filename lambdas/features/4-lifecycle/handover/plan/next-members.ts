@@ -14,7 +14,7 @@ import { dropStuck, zonesForMissing } from '../../../1-cluster/zones/plan/placem
 import { joinLimitMs } from '../../../3-maintenance/membership/join-limit.ts';
 import { isOutdated } from '../../../3-maintenance/membership/plan/outdated.ts';
 import { earlyLoadOf } from '../early-load.ts';
-import { advance, type Next, type Place } from './situation.ts';
+import { advance, type LaunchOptions, type Next } from './situation.ts';
 
 /**
  * Launches the tasks of the next incarnation while its source is being prepared, because they take longest.
@@ -24,7 +24,7 @@ import { advance, type Next, type Place } from './situation.ts';
 export function launchNext(
   tenant: TenantRecord,
   now: Date,
-  { zones, taskDefinitions }: Place,
+  { zones, taskDefinitions }: LaunchOptions,
 ): Decision<TaskStep> | undefined {
   const next = nextMembers(tenant);
   const outdated = next.find((member) => isOutdated(tenant, member, taskDefinitions));
@@ -54,7 +54,7 @@ export function awaitNext(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  place: Place,
+  place: LaunchOptions,
 ): Decision<TaskStep> | undefined {
   const next = nextMembers(tenant);
   for (const member of next) {

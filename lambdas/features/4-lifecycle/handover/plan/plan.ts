@@ -34,12 +34,12 @@ import { lacksListing, noteSources, waitForListing } from './list-sources.ts';
 import { awaitEarlyLoad, awaitNext, launchNext } from './next-members.ts';
 import { isFailedListing, isSkipped, risksOf } from './risks.ts';
 import { areStopsOverdue, isSealed, membersToStop, sealable, unsealedOf } from './seal.ts';
-import { advance, blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
+import { advance, blocked, endWork, type LaunchOptions, type Next, type Situation } from './situation.ts';
 import { makeSource, readDisks, saveDisputedData, saveSpare, withoutSource } from './source.ts';
 import { start } from './start.ts';
 import { undo } from './undo.ts';
 
-export function planHandover(situation: Situation, place: Place): Next {
+export function planHandover(situation: Situation, place: LaunchOptions): Next {
   const { tenant, observation, handover } = situation;
   const { stage } = handover;
   if (stage.name === 'undo') return undo(situation, stage.reason);
@@ -129,7 +129,7 @@ function enterSealOrVerify(situation: Situation): Next {
 
 // Stage 1: prepare
 
-function prepare(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+function prepare(situation: Situation, assessment: Assessment, place: LaunchOptions): Next | undefined {
   const { tenant, observation, handover } = situation;
   switch (handover.cause) {
     case 'recover':
@@ -146,7 +146,11 @@ function prepare(situation: Situation, assessment: Assessment, place: Place): Ne
   }
 }
 
-function prepareRecovery(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+function prepareRecovery(
+  situation: Situation,
+  assessment: Assessment,
+  place: LaunchOptions,
+): Next | undefined {
   const asking = needsConsentToSeal(situation, assessment)
     ? listSourcesAndAsk(situation, assessment, place)
     : undefined;
@@ -161,7 +165,7 @@ const needsConsentToSeal = (situation: Situation, assessment: Assessment): boole
 // Stage 2: seal
 
 /** Members are sealed through their nannies where possible, which can be undone. The others have their tasks stopped. */
-function seal(situation: Situation, assessment: Assessment, place: Place): Next {
+function seal(situation: Situation, assessment: Assessment, place: LaunchOptions): Next {
   const reachable = sealable(situation);
   if (reachable.length > 0) return step({ kind: 'seal', members: reachable.map(({ name }) => name) });
   return stopMembers(situation, assessment, place, membersToStop(situation, liveMemberOf(assessment.best)));
@@ -170,7 +174,7 @@ function seal(situation: Situation, assessment: Assessment, place: Place): Next 
 function stopMembers(
   situation: Situation,
   assessment: Assessment,
-  place: Place,
+  place: LaunchOptions,
   members: readonly DataMember[],
 ): Next {
   const { observation, now, handover } = situation;
@@ -192,7 +196,7 @@ function stopMembers(
 }
 
 /** Stopping a task cannot be undone, so a source has to exist that does not depend on those tasks. */
-function secureSource(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+function secureSource(situation: Situation, assessment: Assessment, place: LaunchOptions): Next | undefined {
   const { best, pendingDisks } = assessment;
   if (best === undefined)
     return pendingDisks.length > 0 ? readDisks(situation, assessment) : withoutSource(situation, assessment);
@@ -206,7 +210,7 @@ function secureSource(situation: Situation, assessment: Assessment, place: Place
 
 // Stage 3: verify
 
-function verify(situation: Situation, assessment: Assessment, place: Place): Next {
+function verify(situation: Situation, assessment: Assessment, place: LaunchOptions): Next {
   const first =
     blockIfDiskIsNewerThanRecord(situation, assessment) ??
     cancelFailingHibernation(situation) ??
@@ -268,7 +272,11 @@ function enterStart(situation: Situation, assessment: Assessment, source: Candid
 // Parts of several stages
 
 /** Lists the backups and disks unless the best source is complete, and gets an approval of the risks that remain. */
-function listSourcesAndAsk(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+function listSourcesAndAsk(
+  situation: Situation,
+  assessment: Assessment,
+  place: LaunchOptions,
+): Next | undefined {
   const collecting = noteSources(situation, assessment, place) ?? awaitUploads(situation, assessment, place);
   if (collecting) return collecting;
   const { listing, isComplete } = assessment;
@@ -283,7 +291,7 @@ function listSourcesAndAsk(situation: Situation, assessment: Assessment, place: 
 }
 
 /** A member that is stopping may be uploading every write. New tasks and snapshots of the disks start meanwhile. */
-function awaitUploads(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+function awaitUploads(situation: Situation, assessment: Assessment, place: LaunchOptions): Next | undefined {
   const { tenant, observation, now, handover } = situation;
   const uploading = assessment.isComplete ? [] : uploadingOf(tenant, observation, now);
   if (uploading.length === 0) return undefined;
@@ -293,7 +301,10 @@ function awaitUploads(situation: Situation, assessment: Assessment, place: Place
 }
 
 /** The tasks of the next cluster are up before a task of the old one is stopped, in case ECS cannot launch any. */
-function awaitSuccessors({ tenant, observation, now, handover }: Situation, place: Place): Next | undefined {
+function awaitSuccessors(
+  { tenant, observation, now, handover }: Situation,
+  place: LaunchOptions,
+): Next | undefined {
   if (handover.cause === 'hibernate') return undefined;
   const hasTasksToStop = tasksToStop(dataMembers(tenant), observation, now).length > 0;
   return hasTasksToStop ? awaitNext(tenant, observation, now, place) : undefined;
@@ -303,7 +314,7 @@ function awaitSuccessors({ tenant, observation, now, handover }: Situation, plac
 function launchSuccessors(
   { tenant, observation, now, handover }: Situation,
   { best, pendingDisks, isComplete }: Assessment,
-  place: Place,
+  place: LaunchOptions,
 ): Next | undefined {
   if (best?.kind === 'backup' && isTooNew(best.pin.etcdVersion, tenant.spec.version))
     return step({ kind: 'use-version', version: best.pin.etcdVersion });

@@ -9,7 +9,7 @@ import { nextMembers } from '../../../../model/members.ts';
 import { type Handover, handoverOf } from '../../../../model/record/handover.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import {
-  describeLoss,
+  describeQuorumLoss,
   type QuorumLoss,
   quorumLoss,
   unconfirmedMs,
@@ -24,7 +24,7 @@ import { blockIfOutdated } from '../../../3-maintenance/membership/plan/record-w
 import { goAlone } from '../../../3-maintenance/repair/plan/client-changes.ts';
 import { restartHung } from '../../../3-maintenance/repair/plan/hung.ts';
 import { planHandover } from './plan.ts';
-import { advance, type Place } from './situation.ts';
+import { advance, type LaunchOptions } from './situation.ts';
 
 /**
  * Confirms the loss of quorum, and then has a handover replace the cluster (S5). The handover is undone if the quorum
@@ -37,7 +37,7 @@ export function planRecovery(
   observation: Observation,
   now: Date,
   view: QuorumView,
-  place: Place,
+  place: LaunchOptions,
 ): Decision<RepairStep> | undefined {
   const handover = handoverOf(tenant);
   const loss = view.holds ? undefined : quorumLoss(tenant, observation, now);
@@ -61,7 +61,7 @@ export function planRecovery(
     return step({
       kind: 'begin-handover',
       cause: 'recover',
-      reason: `Quorum is lost: ${describeLoss(loss)}.`,
+      reason: `Quorum is lost: ${describeQuorumLoss(loss)}.`,
     });
   const next = carryOut(handover);
   // Once its etcd is stopped, a member no longer shows that it lacks memory or disk space. So the tenant gets more of
@@ -107,7 +107,7 @@ function confirm(tenant: TenantRecord, now: Date, loss: QuorumLoss): Decision<Re
   if (left <= 0) return undefined;
   return waitSoon(
     'confirm-quorum-loss',
-    `quorum has been lost since ${since} (${describeLoss(loss)}); waiting to confirm the loss`,
+    `quorum has been lost since ${since} (${describeQuorumLoss(loss)}); waiting to confirm the loss`,
     Math.min(left, 5),
   );
 }

@@ -15,7 +15,7 @@ export interface Situation {
 }
 
 /** Where and how new tasks can be launched. */
-export type Place = Pick<MembershipContext, 'zones' | 'taskDefinitions'>;
+export type LaunchOptions = Pick<MembershipContext, 'zones' | 'taskDefinitions'>;
 
 /** The plan's result: the next step, a wait, or the reason why the handover is blocked. */
 export type Next = Decision<HandoverStep>;

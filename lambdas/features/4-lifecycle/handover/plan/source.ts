@@ -26,13 +26,13 @@ import { logOfSnapshot } from './member-candidate.ts';
 import { buildSeed, hasOldLeaseIds, reissueLeasesOf } from './reissue.ts';
 import { dataEndsWithTask } from './risks.ts';
 import { isSetAside } from './set-aside.ts';
-import { blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
+import { blocked, endWork, type LaunchOptions, type Next, type Situation } from './situation.ts';
 
 /** @returns undefined once the candidate is a seed or a snapshot in the bucket */
 export function makeSource(
   situation: Situation,
   best: Candidate,
-  place: Place,
+  place: LaunchOptions,
   { isComplete } = { isComplete: false },
 ): Next | undefined {
   const mayLack = mayLackWrites(situation, best, isComplete);
@@ -71,11 +71,16 @@ function awaitWorker({ tenant, now }: Situation): Next | undefined {
     : backoffWait(tenant, now);
 }
 
-const workerZone = ({ tenant, observation, now }: Situation, { zones }: Place): string =>
+const workerZone = ({ tenant, observation, now }: Situation, { zones }: LaunchOptions): string =>
   tenant.work?.zone ?? workingZone(tenant, observation) ?? usableZones(tenant, zones, now)[0]!;
 
 /** Has a worker merge a backup's full snapshot and deltas into one snapshot. */
-function snapshotFromBackup(situation: Situation, pin: Pin, place: Place, reissueLeases: boolean): Next {
+function snapshotFromBackup(
+  situation: Situation,
+  pin: Pin,
+  place: LaunchOptions,
+  reissueLeases: boolean,
+): Next {
   const { tenant, observation, now, handover } = situation;
   const { operationId } = handover;
   const zone = workerZone(situation, place);

@@ -10,12 +10,12 @@ import { removeAllRecords } from '../../../1-cluster/dns/plan/records.ts';
 import { gather } from '../../../3-maintenance/membership/plan/gather.ts';
 import { awaitStopped, fence } from './fence.ts';
 import { dropNext } from './next-members.ts';
-import { advance, type Next, type Place, type Situation } from './situation.ts';
+import { advance, type LaunchOptions, type Next, type Situation } from './situation.ts';
 
 export function start(
   situation: Situation,
   { source: snapshot }: Extract<Stage, { name: 'start' }>,
-  { zones }: Place,
+  { zones }: LaunchOptions,
 ): Next {
   const { tenant, observation, now, handover } = situation;
   // After the step `new-incarnation`, the record describes the next cluster, which boots like a newly created one.

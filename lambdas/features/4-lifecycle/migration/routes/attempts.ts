@@ -23,7 +23,7 @@ import { bootWhenComplete } from '../../../../model/members.ts';
 import {
   type Attempt,
   attemptSchema,
-  isOpen,
+  isAttemptOpen,
   membersUntil,
   withAttempt,
   withMigration,
@@ -122,7 +122,7 @@ async function uploadTo(deps: ApiDeps, tenant: TenantRecord, key: string) {
 function requireWaiting(tenant: TenantRecord, last: Attempt | undefined): void {
   const { tenantId } = tenant;
   requireMigrating(tenant);
-  if (last && (last.fence !== undefined || isOpen(last))) {
+  if (last && (last.fence !== undefined || isAttemptOpen(last))) {
     const message = `The ${last.kind} of "${tenantId}" that began at ${last.startedAt} is still open. Cancel it first.`;
     throw new ApiError('operation-under-way', message);
   }
@@ -239,7 +239,7 @@ export const cancelAttempt = endpoint({
       const { fence, ...attempt } = attemptOf(tenant, number);
       if (tenant.incarnation.state === 'formed') requireUnwritten(tenant, attempt);
       // The request comes twice: first to make the attempt fail, and then to report that the fence has been lifted.
-      const marksAsFailed = attempt.state === 'committed' || isOpen(attempt);
+      const marksAsFailed = attempt.state === 'committed' || isAttemptOpen(attempt);
       const clearsFence = fenceIsLifted && fence !== undefined;
       if (!marksAsFailed && !clearsFence) return undefined;
       const next: Attempt = {

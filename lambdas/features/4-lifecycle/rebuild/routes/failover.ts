@@ -49,7 +49,7 @@ import { withFixedEnd } from '../../../2-records/restore-source/plan/pin.ts';
 import { withNewestUsers } from '../../../2-records/restore-source/plan/users.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../../2-records/restore-source/steps/source.ts';
 import { restoreBodySchema, withTime } from '../../restore/routes/restore.ts';
-import { acceptSuspectSchema, targetOf } from '../../restore/routes/restore-point.ts';
+import { acceptSuspectSchema, requestedTargetOf } from '../../restore/routes/restore-point.ts';
 import { withSource } from '../../restore/routes/sources.ts';
 import { estimateFailover } from '../plan/failover.ts';
 
@@ -119,7 +119,7 @@ export const restoreFromSource = endpoint({
     const name = wanted.into ?? tenantId;
     checkNewName(name, 'into');
     const keepsName = name === tenantId;
-    const target = targetOf(wanted.to);
+    const target = requestedTargetOf(wanted.to);
     const found = await withSource(deps, bucket, async (source) => {
       const descriptor = await requireDescriptor(source, bucket, tenantId);
       const begun = await alreadyBegun(deps, name, bucket, descriptor);

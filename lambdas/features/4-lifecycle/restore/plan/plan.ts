@@ -22,14 +22,14 @@ import { quorumView, waitSoon } from '../../../3-maintenance/membership/plan/ind
 import { blockIfOutdated } from '../../../3-maintenance/membership/plan/record-waits.ts';
 import { dropNext } from '../../handover/plan/next-members.ts';
 import { planHandover } from '../../handover/plan/plan.ts';
-import { advance, type Place } from '../../handover/plan/situation.ts';
+import { advance, type LaunchOptions } from '../../handover/plan/situation.ts';
 import { describeReport, reportOf } from './report.ts';
 
 export function planRestore(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  place: Place,
+  place: LaunchOptions,
 ): Decision<RestoreStep> {
   const { operation } = tenant;
   if (operation === undefined) return { kind: 'done' };
@@ -94,7 +94,7 @@ function planInPlace(
   observation: Observation,
   now: Date,
   operationId: string,
-  { zones }: Place,
+  { zones }: LaunchOptions,
 ): Decision<RestoreStep> {
   const { restore, work } = tenant;
   if (restore?.operationId !== operationId) return fail('the record does not specify a restore source');

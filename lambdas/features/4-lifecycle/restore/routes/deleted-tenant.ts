@@ -7,7 +7,7 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { backupsEndOf, type Tombstone } from '../../../../model/tombstone.ts';
 
 /** The fields of the source tenant that a clone needs. */
-export type Restorable = Pick<
+export type CloneSource = Pick<
   TenantRecord,
   'tenantId' | 'cell' | 'spec' | 'firstIncarnation' | 'continues'
 > & {
@@ -52,7 +52,7 @@ export async function deletedTenant(
   { store, clock }: Pick<ApiDeps, 'store' | 'clock'>,
   tenantId: string,
   into: string | undefined,
-): Promise<Restorable> {
+): Promise<CloneSource> {
   const tombstone = await lastTombstone({ store }, tenantId);
   const { cell, spec, deletedAt, incarnations, id } = tombstone;
   const keptUntil = backupsEndOf(tombstone, await store.listBackups(tenantId));

@@ -15,14 +15,14 @@ import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { livesOf } from '../plan/former-tenants.ts';
-import { deletedParams, lastTombstone, type Restorable } from './deleted-tenant.ts';
+import { type CloneSource, deletedParams, lastTombstone } from './deleted-tenant.ts';
 import { estimateSchema, restoreBody, restoreBodySchema } from './restore.ts';
 import {
   acceptSuspectSchema,
   asOfQuery,
+  requestedTargetOf,
   requireCaughtUp,
   resolveRestorePoint,
-  targetOf,
 } from './restore-point.ts';
 
 export const downloadBodySchema = z.strictObject({
@@ -57,7 +57,7 @@ const answers = {
 };
 
 /** A download needs no spec, so it also works for a tenant whose tombstone has none. */
-type Source = Omit<Restorable, 'spec'>;
+type Source = Omit<CloneSource, 'spec'>;
 
 // A backup holds all data of a tenant. The path is below `credentials`, so an IAM policy that denies
 // `…/credentials*`, or allows only `…/backups*`, keeps this route closed.
@@ -137,7 +137,7 @@ async function grantDownload(
   const { deps, caller } = context;
   const { tenantId } = source;
   const refusal = `Cannot download a backup of "${tenantId}"`;
-  const wanted = { target: targetOf(to), refusal, acceptSuspect, asOf };
+  const wanted = { target: requestedTargetOf(to), refusal, acceptSuspect, asOf };
   const resolved = await resolveRestorePoint(deps, source, living, wanted);
   await requireCaughtUp(deps, resolved, refusal);
   const { pin, gap = null, behind = null } = resolved;

@@ -12,7 +12,7 @@ import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type Life, livesOf } from '../plan/former-tenants.ts';
 import { requireCloneName } from './clone-name.ts';
-import { deletedParams, deletedTenant, type Restorable } from './deleted-tenant.ts';
+import { type CloneSource, deletedParams, deletedTenant } from './deleted-tenant.ts';
 import { type RestoreBody, restore, restoreAnswers, restoreBody } from './restore.ts';
 
 export const livesSchema = z.strictObject({
@@ -108,7 +108,7 @@ function sourceOf(
   { id, cell, spec: deletedSpec, deleted, first, last }: Life,
   living: TenantRecord | undefined,
   { into }: Pick<RestoreBody, 'into'>,
-): Restorable {
+): CloneSource {
   const refuse = (why: string): never => {
     throw new ApiError('conflict', why);
   };

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { chooseVersion } from '../../../../../contracts/api/requests/choose-version.ts';
 import { type ReadSpec, requireFitting } from '../../../../../contracts/api/requests/spec-input.ts';
 import { readUploadKey } from '../../../../../contracts/backup/keys.ts';
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import { InvalidRequestError } from '../../../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../../../contracts/lib/version-order.ts';
 import { etcdVersionSchema } from '../../../../../contracts/spec/names.ts';
@@ -10,7 +11,6 @@ import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import type { ApiCell } from '../../../../model/cell.ts';
 import type { Restore } from '../../../../model/record/restore-source.ts';
-import { minorOf } from '../../../1-cluster/versions/version-rules.ts';
 
 /** The caller's description of the uploaded file. A worker verifies it before any member is launched. */
 export const snapshotSchema = z.strictObject({

@@ -19,7 +19,7 @@ import { readCatalogue } from '../../../2-records/backup/steps/catalogue.ts';
 import { type Delivery, deliveryOf, describeEnd } from '../../../2-records/restore-source/plan/delivery.ts';
 import { type Pinned, withFixedEnd } from '../../../2-records/restore-source/plan/pin.ts';
 import { behindOf } from '../plan/behind.ts';
-import type { Restorable } from './deleted-tenant.ts';
+import type { CloneSource } from './deleted-tenant.ts';
 
 export type RestorePoint = Extract<Pinned, { kind: 'pinned' }> & {
   readonly target: RequestedTarget;
@@ -65,7 +65,7 @@ export const asOfQuery = z.strictObject({
 export const shippingWaitMs = 8_000;
 export const pollMs = 500;
 
-export function targetOf(to: 'newest' | number | string | { backup: string }): RequestedTarget {
+export function requestedTargetOf(to: 'newest' | number | string | { backup: string }): RequestedTarget {
   if (typeof to === 'object') return { kind: 'backup', ...to };
   if (to === 'newest') return { kind: 'newest' };
   return typeof to === 'number'
@@ -81,7 +81,7 @@ export function targetOf(to: 'newest' | number | string | { backup: string }): R
  */
 export async function resolveRestorePoint(
   deps: ApiDeps,
-  source: Omit<Restorable, 'spec'>,
+  source: Omit<CloneSource, 'spec'>,
   found: TenantRecord | undefined,
   options: PointOptions,
 ): Promise<RestorePoint> {

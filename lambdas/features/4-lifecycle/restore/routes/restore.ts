@@ -56,13 +56,13 @@ import { behindOf } from '../plan/behind.ts';
 import { describeOrigin } from '../plan/report.ts';
 import { lostBy } from '../plan/source.ts';
 import { requireCloneName } from './clone-name.ts';
-import type { Restorable } from './deleted-tenant.ts';
+import type { CloneSource } from './deleted-tenant.ts';
 import {
   acceptSuspectSchema,
   fetchMissingWrites,
   fetchUsers,
+  requestedTargetOf,
   resolveRestorePoint,
-  targetOf,
 } from './restore-point.ts';
 
 export const restoreBodySchema = z.strictObject({
@@ -246,7 +246,7 @@ async function restoreLiving(context: Context, tenantId: string, body: RestoreBo
  */
 export async function restore(
   context: Context,
-  source: Restorable,
+  source: CloneSource,
   living: TenantRecord | undefined,
   body: RestoreBody,
 ): Promise<Answer> {
@@ -331,7 +331,7 @@ function leasesOf(pin: Pin, into: string) {
 /** Refuses a dry run if the restore itself would be refused because the cell or the team has no room for the result. */
 async function requireRoom(
   { deps }: Context,
-  { tenantId, cell, spec }: Restorable,
+  { tenantId, cell, spec }: CloneSource,
   living: TenantRecord | undefined,
   into: string | undefined,
 ): Promise<void> {
@@ -341,7 +341,7 @@ async function requireRoom(
 }
 
 /** @throws InvalidRequestError if the version is not offered, ApiError if it is unsafe */
-function cloneVersion({ deps }: Context, source: Restorable, version: string | undefined): string {
+function cloneVersion({ deps }: Context, source: CloneSource, version: string | undefined): string {
   if (version === undefined) return inheritedVersion(deps.versions, source.spec.version);
   const choice = chooseVersion(deps.versions, version);
   if (!choice.ok)
@@ -360,11 +360,11 @@ async function requireUnusedName({ deps }: Context, into: string): Promise<void>
  */
 async function resolveRestore(
   { deps }: Context,
-  source: Restorable,
+  source: CloneSource,
   found: TenantRecord | undefined,
   { to, endLeases, acceptSuspect }: RestoreBody,
 ) {
-  const target = targetOf(to);
+  const target = requestedTargetOf(to);
   const { tenantId, spec, former } = source;
   const point = await resolveRestorePoint(deps, source, found, {
     target,
@@ -453,7 +453,7 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted, detai
 
 const whyThatCell = (from: string): string => `A clone must be in the same cell as the backups of "${from}"`;
 
-async function clone(context: Context, source: Restorable, into: string, wanted: Wanted, details: object) {
+async function clone(context: Context, source: CloneSource, into: string, wanted: Wanted, details: object) {
   const { deps } = context;
   const { tenantId: from, cell, spec, former } = source;
   const { tenant, operation } = await createFromBackup(context, {

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { waves } from '../../../../../contracts/api/waves.ts';
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import { tenantIdSchema } from '../../../../../contracts/spec/names.ts';
 import { noteStart, ownStart } from '../../../../api-kit/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
@@ -10,7 +11,6 @@ import { ApiError } from '../../../../api-kit/problem.ts';
 import { reasonBody } from '../../../../api-kit/reason-body.ts';
 import { fleetPatchAnswerSchema, noParams, noQuery } from '../../../../api-kit/schemas.ts';
 import { retryOnConflict } from '../../../../engine/retry-on-conflict.ts';
-import { minorOf } from '../../../1-cluster/versions/version-rules.ts';
 import { blocksOthers, defaultBakeMinutes, firstRollout, type Rollout } from '../rollout.ts';
 import { versionText, wantedBy } from './wanted.ts';
 

@@ -1,11 +1,11 @@
 import { chooseVersion } from '../../../../../contracts/api/requests/choose-version.ts';
 import { isWord, readVersion } from '../../../../../contracts/api/values/spec-values.ts';
+import { minorOf } from '../../../../../contracts/etcd/versions.ts';
 import { orUnreadable, UnreadableRecordError } from '../../../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../../../contracts/lib/version-order.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
-import { minorOf } from '../../../1-cluster/versions/version-rules.ts';
 import { type Rollout, taskDefinitionsOf } from '../rollout.ts';
 import type { Wanted } from '../tenant.ts';
 

@@ -25,9 +25,9 @@ import {
   asOfQuery,
   type PointOptions,
   type RestorePoint,
+  requestedTargetOf,
   requireCaughtUp,
   resolveRestorePoint,
-  targetOf,
 } from '../../../4-lifecycle/restore/routes/restore-point.ts';
 import { memberCopySchema, requireCopies } from './member-copies.ts';
 import { requireUsableNewest } from './newest-state.ts';
@@ -183,7 +183,12 @@ async function resolvePoints(
     // The members are asked for their current revision, unless the point is a fixed revision. The second point
     // continues with the record that resolving the first one has returned.
     const toProbe = typeof point === 'number' ? undefined : (points[0]?.seen ?? tenant);
-    const options = { target: targetOf(point), refusal, asOf, acceptSuspect: acceptSuspect || !isWritten };
+    const options = {
+      target: requestedTargetOf(point),
+      refusal,
+      asOf,
+      acceptSuspect: acceptSuspect || !isWritten,
+    };
     return resolveRestorePoint(deps, tenant, toProbe, options);
   };
   const check = async (resolved: RestorePoint) => {

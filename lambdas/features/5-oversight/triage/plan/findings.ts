@@ -6,7 +6,7 @@ import { membersIn } from '../../../../model/members.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
 import { isLeftFenced } from '../../../1-cluster/consistency/observe.ts';
 import {
-  describeLoss,
+  describeQuorumLoss,
   healthProblemOf,
   isDead,
   quorumLoss,
@@ -35,7 +35,9 @@ export function findSealed({ tenant, observation, now }: Cluster): Finding | und
 
 export function findLostQuorum({ tenant, observation, now }: Cluster): Finding | undefined {
   const loss = quorumLoss(tenant, observation, now);
-  return loss && { reason: `quorum is lost: ${describeLoss(loss)}`, urgency: 'urgent', quorumLost: true };
+  return (
+    loss && { reason: `quorum is lost: ${describeQuorumLoss(loss)}`, urgency: 'urgent', quorumLost: true }
+  );
 }
 
 /** A member counts as failed only if two sources agree (`healthProblemOf`). */

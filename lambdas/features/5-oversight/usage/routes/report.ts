@@ -47,7 +47,7 @@ export interface Period {
 }
 
 /** The resources that a tenant had until a time. */
-export interface Change {
+export interface BilledChange {
   readonly at: string;
   readonly billed: Billed;
 }
@@ -62,7 +62,7 @@ export function lifeWithin({ createdAt, deletedAt }: Subject, period: Period): P
 /** @param changes the tenant's own, oldest first, including all since the start of the period */
 export function usageOf(
   tenant: Subject,
-  changes: readonly Change[],
+  changes: readonly BilledChange[],
   { sinceMs, untilMs }: Period,
   teams: readonly Team[] | undefined,
 ): Usage {
