@@ -1,6 +1,7 @@
 import type { Rollout } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import { shortTime } from '../../client/text/spans.ts';
+import { listed } from '../../contracts/api/amounts.ts';
 import { minorOf } from '../../contracts/etcd/versions.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
@@ -120,7 +121,8 @@ async function requireNoneBehind({ progress }: JobContext, api: Api, { version }
   );
 }
 
-function namesOf(tenants: readonly { readonly tenantId: string }[]): string {
-  const names = tenants.slice(0, namesShown).map(({ tenantId }) => tenantId);
-  return `${names.join(', ')}${tenants.length > namesShown ? ` and ${tenants.length - namesShown} more` : ''}`;
-}
+const namesOf = (tenants: readonly { readonly tenantId: string }[]): string =>
+  listed(
+    tenants.map(({ tenantId }) => tenantId),
+    namesShown,
+  );

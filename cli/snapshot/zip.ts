@@ -1,5 +1,6 @@
 import { crc32, createInflateRaw } from 'node:zlib';
 import yauzl, { type Entry, type ZipFile } from 'yauzl';
+import { listed } from '../../contracts/api/amounts.ts';
 import { isBolt } from '../../contracts/bolt/meta.ts';
 import { invalidSnapshot, TruncatedArchive } from './errors.ts';
 import type { SnapshotSource } from './source.ts';
@@ -96,5 +97,4 @@ const isReadable = (entry: Entry): boolean =>
 
 const nameOf = (entry: Entry): string => entry.fileNameRaw.toString();
 
-const listOf = (entries: readonly Entry[]): string =>
-  entries.slice(0, 5).map(nameOf).join(', ') + (entries.length > 5 ? ` and ${entries.length - 5} more` : '');
+const listOf = (entries: readonly Entry[]): string => listed(entries.map(nameOf));

@@ -1,3 +1,4 @@
+import { listed } from '../../contracts/api/amounts.ts';
 import { ports } from '../../contracts/etcd/addresses.ts';
 import { base64Of, clientCasText } from '../../contracts/spec/client-cas.ts';
 import { plainDnsName } from '../../contracts/spec/dns-names.ts';
@@ -51,10 +52,7 @@ const maxUsersShown = 10;
 /** The control plane does not know which protocol or name a user connects with, so this names all of them. */
 export function usersNotice(certificates: readonly { user: string; withdrawn: boolean }[]): string[] {
   const users = [...new Set(certificates.filter(({ withdrawn }) => !withdrawn).map(({ user }) => user))];
-  const more = users.length > maxUsersShown ? ` and ${users.length - maxUsersShown} more` : '';
   return users.length === 0
     ? []
-    : [
-        `Check the clients of these users, which have valid certificates: ${users.slice(0, maxUsersShown).join(', ')}${more}.`,
-      ];
+    : [`Check the clients of these users, which have valid certificates: ${listed(users, maxUsersShown)}.`];
 }

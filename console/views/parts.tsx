@@ -3,8 +3,7 @@ import { useState } from 'preact/hooks';
 import { callersOf, shortCaller } from '../../client/text/callers.ts';
 import { relativeTime } from '../../client/text/spans.ts';
 import { withDocsCommand } from '../../contracts/api/docs.ts';
-import type { Dot, Status } from '../model/fleet.ts';
-import { statusLabels } from '../model/fleet.ts';
+import { type Dot, type Status, statusLabels } from '../model/fleet.ts';
 import { plural } from '../model/time.ts';
 import { Icon } from './icon.tsx';
 

@@ -15,3 +15,7 @@ export const membersAre = (some: number, all: number): string =>
 /** `disk of m1`, `disks of m1, m2`. */
 export const disksOf = (members: readonly string[]): string =>
   `${members.length === 1 ? 'disk' : 'disks'} of ${members.join(', ')}`;
+
+/** `a, b and 3 more`. */
+export const listed = (entries: readonly string[], most = 5): string =>
+  entries.slice(0, most).join(', ') + (entries.length > most ? ` and ${entries.length - most} more` : '');

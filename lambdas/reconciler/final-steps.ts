@@ -9,8 +9,7 @@ import { withoutOperation } from '../features/4-lifecycle/handover/supersede.ts'
 import { billedOf } from '../features/5-oversight/usage/history.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ReconcileDeps } from './deps.ts';
-import type { Pass } from './pass.ts';
-import { finish } from './pass.ts';
+import { finish, type Pass } from './pass.ts';
 
 // The handlers of the two steps that end a reconcile. Unlike the handlers in steps/, they need the journal and the lease.
 

@@ -1,6 +1,5 @@
 import { send } from '../engine/dispatch.ts';
-import type { Cause } from '../engine/schedule.ts';
-import { nextRun } from '../engine/schedule.ts';
+import { type Cause, nextRun } from '../engine/schedule.ts';
 import { drainMsLeft } from '../features/3-maintenance/membership/half-done.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Access } from './access.ts';

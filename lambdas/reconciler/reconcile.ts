@@ -22,8 +22,7 @@ import type { Observer } from './observe.ts';
 import { createPacing, type Pacing } from './pacing.ts';
 import { finish, type Pass, requeue, reschedule, retryWithin } from './pass.ts';
 import { retryAfterRefusal } from './refusal.ts';
-import type { StepResult } from './take-step.ts';
-import { takeStep } from './take-step.ts';
+import { type StepResult, takeStep } from './take-step.ts';
 
 /** A live lease holder finishes or starts waiting within seconds. The lease of a crashed one expires a little later. */
 const busyRetrySeconds = 2;

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ResourceProvider } from '../aws/service.ts';
-import type { CustomResources } from './custom-resources.ts';
-import { isCustom } from './custom-resources.ts';
+import { type CustomResources, isCustom } from './custom-resources.ts';
 import type { ResourceRegistry } from './registry.ts';
 import type { Properties, StackResource } from './stack-state.ts';
 import { requireUnique } from './unique-names.ts';

@@ -1,5 +1,6 @@
 import type { TenantDocument } from '../../../client/api/documents.ts';
 import { shortTime } from '../../../client/text/spans.ts';
+import { listed } from '../../../contracts/api/amounts.ts';
 import {
   copyDrillsSchema,
   copyLagLimitSeconds,
@@ -10,7 +11,6 @@ import {
 } from '../../../contracts/api/backups/copy.ts';
 import { plural } from '../../output/format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
-import { listed } from './tenants.ts';
 
 /** Judges the copy of the backups by its heartbeat and by the results of its drills. */
 export async function checkCopy(

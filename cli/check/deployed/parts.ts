@@ -1,9 +1,9 @@
+import { listed } from '../../../contracts/api/amounts.ts';
 import { warningKind } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { isEchoName } from '../../../lambdas/without-api/check.ts';
 import { plural } from '../../output/format.ts';
 import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 import type { AlarmView, ResourceView, SubscriptionView } from './reader.ts';
-import { listed } from './tenants.ts';
 
 /**
  * Up to this many errors are tolerated, because failed calls are retried. The alarm has the same limit

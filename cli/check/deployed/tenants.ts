@@ -1,14 +1,12 @@
 import type { Condition, TenantDocument } from '../../../client/api/documents.ts';
 import { readinessOf, shouldServe } from '../../../client/text/readiness.ts';
+import { listed } from '../../../contracts/api/amounts.ts';
 import { minorOf } from '../../../contracts/etcd/versions.ts';
 import { dayMs } from '../../../contracts/lib/time-units.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
 import { plural } from '../../output/format.ts';
 import { deprecationsOf } from '../../terminal/deprecations.ts';
 import { note, type Outcome, ok, problem, warning } from '../finding.ts';
-
-export const listed = (entries: readonly string[], most = 5): string =>
-  `${entries.slice(0, most).join(', ')}${entries.length > most ? ` and ${entries.length - most} more` : ''}`;
 
 /** The tenants that should be running. */
 const awake = (tenants: readonly TenantDocument[]): TenantDocument[] => tenants.filter(shouldServe);

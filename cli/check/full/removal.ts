@@ -1,6 +1,6 @@
 import { routes } from '../../../client/api/generated/routes.ts';
+import { listed } from '../../../contracts/api/amounts.ts';
 import { CliError } from '../../system/errors.ts';
-import { listed } from '../deployed/tenants.ts';
 import { type Run, until } from './run.ts';
 
 /** Kinds of AWS resources that a tenant can have. */

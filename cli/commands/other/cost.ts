@@ -1,6 +1,5 @@
 import { idleWorkload } from '../../../contracts/api/cost/tenant.ts';
-import type { SizeClass } from '../../../contracts/spec/spec.ts';
-import { sizeClasses } from '../../../contracts/spec/spec.ts';
+import { type SizeClass, sizeClasses } from '../../../contracts/spec/spec.ts';
 import { type AwsService, awsServices } from '../../../lib/aws-services.ts';
 import { maxCells } from '../../../lib/config.ts';
 import { trialEgress, trialTenant } from '../../../lib/trial.ts';

@@ -13,8 +13,7 @@ import { withDescriptorOf } from '../../features/4-lifecycle/rebuild/changes.ts'
 import { whyMigrationPages, whyUnconfirmed } from '../../features/5-oversight/monitoring/blocked.ts';
 import { logHealth } from '../../features/5-oversight/monitoring/health-log.ts';
 import { unseenSeconds } from '../../features/5-oversight/monitoring/metrics.ts';
-import type { SweepContext } from '../../features/5-oversight/triage/plan/sweep.ts';
-import { sweepResultOf } from '../../features/5-oversight/triage/plan/sweep.ts';
+import { type SweepContext, sweepResultOf } from '../../features/5-oversight/triage/plan/sweep.ts';
 import type { SweepResult } from '../../features/5-oversight/triage/sweep-result.ts';
 import { controlPlane } from '../../model/operation.ts';
 import { dueAt, withMessageOf } from '../../model/record/engine.ts';

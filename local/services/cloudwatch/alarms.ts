@@ -1,5 +1,4 @@
-import type { CloudContext } from '../../aws/service.ts';
-import { AwsError } from '../../aws/service.ts';
+import { AwsError, type CloudContext } from '../../aws/service.ts';
 import { openStateFile, type StateFile } from '../../aws/state-file.ts';
 import type { TagList } from '../../aws/tags.ts';
 import type { Topics } from '../sns/topics.ts';

@@ -1,5 +1,4 @@
-import type { Authorization, JsonService } from '../../aws/service.ts';
-import { AwsError } from '../../aws/service.ts';
+import { type Authorization, AwsError, type JsonService } from '../../aws/service.ts';
 import type { Dynalite } from './dynalite.ts';
 import { type RestoreTableInput, restoreTable } from './restore-table.ts';
 

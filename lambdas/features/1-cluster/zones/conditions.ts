@@ -1,5 +1,4 @@
-import type { ConditionState } from '../../../model/record/condition.ts';
-import { isFalse, isTrue } from '../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue } from '../../../model/record/condition.ts';
 import type { ConditionInput } from '../quorum/census.ts';
 import { spreadProblem, zoneCounts } from './spread.ts';
 

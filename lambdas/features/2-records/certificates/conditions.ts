@@ -1,5 +1,4 @@
-import type { ConditionState } from '../../../model/record/condition.ts';
-import { isFalse, isTrue } from '../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue } from '../../../model/record/condition.ts';
 import type { ConditionInput } from '../../1-cluster/quorum/census.ts';
 import { isPastTwoThirds, stillToChange } from './ca.ts';
 

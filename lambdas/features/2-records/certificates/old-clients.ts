@@ -1,8 +1,7 @@
 // While a rotation waits for clients (phase `grace`), this decides which of them still need the old CA.
 
 import { hourMs } from '../../../../contracts/lib/time-units.ts';
-import type { ClientRecord, Pki } from '../../../model/record/certificates.ts';
-import { maxClientsKept } from '../../../model/record/certificates.ts';
+import { type ClientRecord, maxClientsKept, type Pki } from '../../../model/record/certificates.ts';
 
 const lastOf = (times: readonly string[]): string => times.toSorted().at(-1) ?? new Date(0).toISOString();
 const lastExpiryOf = (clients: readonly ClientRecord[]): string =>

@@ -1,6 +1,5 @@
 import { membersOf, taskIdOf } from '../../../model/members.ts';
-import type { MemberTask } from '../../../model/record/membership.ts';
-import { withMembership } from '../../../model/record/membership.ts';
+import { type MemberTask, withMembership } from '../../../model/record/membership.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 /** Each entry adds about 75 bytes to every write of the record. Ten cover two replacements of five members. */

@@ -1,11 +1,9 @@
 import { membersAre } from '../../../../../contracts/api/amounts.ts';
 import { namesOf } from '../../../../model/members.ts';
-import type { ConditionState } from '../../../../model/record/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue, isUnknown } from '../../../../model/record/condition.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
 import { hasNoClients } from '../../quorum/avoided.ts';
-import type { ConditionInput } from '../../quorum/census.ts';
-import { describeUnconfirmed, describeUnhealthy } from '../../quorum/census.ts';
+import { type ConditionInput, describeUnconfirmed, describeUnhealthy } from '../../quorum/census.ts';
 import { repairNote } from '../repair-note.ts';
 
 /**

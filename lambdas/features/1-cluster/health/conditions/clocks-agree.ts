@@ -1,6 +1,5 @@
 import { isAnswered } from '../../../../engine/observe/observation.ts';
-import type { ConditionState } from '../../../../model/record/condition.ts';
-import { isFalse, isTrue, noAnswer } from '../../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue, noAnswer } from '../../../../model/record/condition.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 
 /**

@@ -1,5 +1,4 @@
-import type { ConditionState } from '../../../../model/record/condition.ts';
-import { isFalse, isTrue, noAnswer } from '../../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue, noAnswer } from '../../../../model/record/condition.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
 

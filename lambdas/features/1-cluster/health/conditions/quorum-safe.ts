@@ -1,7 +1,6 @@
 import { membersAre } from '../../../../../contracts/api/amounts.ts';
 import { namesOf } from '../../../../model/members.ts';
-import type { ConditionState } from '../../../../model/record/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue, isUnknown } from '../../../../model/record/condition.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 
 /**

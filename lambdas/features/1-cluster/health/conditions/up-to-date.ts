@@ -1,7 +1,6 @@
 import { deprecationText } from '../../../../../contracts/etcd/versions.ts';
 import { namesOf } from '../../../../model/members.ts';
-import type { ConditionState } from '../../../../model/record/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../../model/record/condition.ts';
+import { type ConditionState, isFalse, isTrue, isUnknown } from '../../../../model/record/condition.ts';
 import type { Member } from '../../../../model/record/member.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 import { tenantDeprecation } from '../../versions/deprecation.ts';

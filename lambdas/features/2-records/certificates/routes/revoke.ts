@@ -2,6 +2,7 @@
 // makes every member enforce the list. The route and the operation keep the older name `withdraw`.
 
 import * as z from 'zod';
+import { listed } from '../../../../../contracts/api/amounts.ts';
 import { reasonSchema } from '../../../../../contracts/api/plain-text.ts';
 import { isoTimeSchema, serialNumberSchema } from '../../../../../contracts/spec/names.ts';
 import { clientUserSchema } from '../../../../../contracts/spec/users.ts';
@@ -227,12 +228,9 @@ function unlisted({ clients, rollover }: Pki, user: string, known: readonly Clie
   return until !== undefined && isUnlisted(until, known) ? until : null;
 }
 
-const maxSerialsShown = 5;
-
 function describeCertificates(clients: readonly Client[]): string {
-  const serials = clients.slice(0, maxSerialsShown).map(({ serialNumber }) => serialNumber);
-  const more = clients.length > maxSerialsShown ? ` and ${clients.length - maxSerialsShown} more` : '';
+  const serials = clients.map(({ serialNumber }) => serialNumber);
   const users = new Set(clients.map(({ user }) => user));
   const [user = ''] = users.size === 1 ? users : [];
-  return `Client ${clients.length === 1 ? 'certificate' : 'certificates'} ${serials.join(', ')}${more}${user === '' ? '' : ` of user "${user}"`}`;
+  return `Client ${clients.length === 1 ? 'certificate' : 'certificates'} ${listed(serials)}${user === '' ? '' : ` of user "${user}"`}`;
 }

@@ -2,8 +2,7 @@ import { plural } from '../../../../../contracts/api/amounts.ts';
 import { StillRunningError } from '../../../../../contracts/lib/errors.ts';
 import { fencingTokenOf, targetOf } from '../../../../engine/nanny-calls.ts';
 import type { NannyClient, NannyTarget } from '../../../../engine/ports/nanny.ts';
-import type { Handlers, StepContext } from '../../../../engine/step-handler.ts';
-import { notYet } from '../../../../engine/step-handler.ts';
+import { type Handlers, notYet, type StepContext } from '../../../../engine/step-handler.ts';
 import { quorumView } from '../../membership/plan/index.ts';
 import { changingRepair } from '../changes.ts';
 

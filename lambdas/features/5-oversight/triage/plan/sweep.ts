@@ -9,8 +9,7 @@ import { isServing, statusOf } from '../../../../engine/observe/nanny-status.ts'
 import { type Observation, taskState } from '../../../../engine/observe/observation.ts';
 import { showsHealth } from '../../../../engine/phase.ts';
 import { nextRun } from '../../../../engine/schedule.ts';
-import type { Decision } from '../../../../engine/step.ts';
-import { step } from '../../../../engine/step.ts';
+import { type Decision, step } from '../../../../engine/step.ts';
 import { membersIn, quorumOf, withMembers } from '../../../../model/members.ts';
 import { dueAt, isLeased, withoutLease } from '../../../../model/record/engine.ts';
 import type { Member } from '../../../../model/record/member.ts';
