@@ -5,4 +5,4 @@ export const release = '0.9';
 export const previousRelease = '0.8';
 
 /** The releases whose member image can lose or expose data. A deploy starts the fleet patch for their members. */
-export const unsafeReleases: readonly string[] = ['0.7'];
+export const unsafeReleases: readonly string[] = [];

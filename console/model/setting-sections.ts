@@ -73,8 +73,7 @@ export function settingSections(
         row('ID', tenant.id),
       ],
     },
-    // A deployment of release 0.7 reports neither field.
-    ...(spec.users ? [{ title: 'Access', rows: accessRows(spec) }] : []),
+    { title: 'Access', rows: accessRows(spec) },
     {
       title: 'Automation',
       rows: [

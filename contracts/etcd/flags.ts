@@ -31,9 +31,7 @@ const cipherSuites = [
 
 /**
  * Half of etcd's default election timeout, because followers notice a lost leader after one to two of them (reasons and
- * trade-offs: decisions/0131). Older members keep etcd's default until they are replaced. Until then they slow
- * elections down, because no member votes within its own election timeout after a heartbeat (the lease in raft.go,
- * checkQuorum).
+ * trade-offs: decisions/0131).
  */
 export const electionFlags = ['--heartbeat-interval=100', '--election-timeout=500'];
 

@@ -42,7 +42,7 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  * POST /v1/service   ServiceOrder   → {} at once. The member sends its clients away and accepts none for `outSeconds`; 0 ends that,
  *                                     and also a quarantine
  * POST /v1/quarantine {}            → {} at once. The same without a time limit, for a member whose data is suspect. The nanny
- *                                     keeps the order over its restarts (404 `not-found`: a nanny of release 0.7)
+ *                                     keeps the order over its restarts
  * POST /v1/alone     AloneOrder     → {} once etcd runs again as the only member of its cluster, without the others, which never
  *                                     started (at once if it is alone already). 409 `has-leader`, `other-members`: the cluster is
  *                                     not as the caller thinks
@@ -131,7 +131,7 @@ export const nannyStatusSchema = z.strictObject({
   at: isoTimeSchema,
   tenantId: tenantIdSchema,
   memberName: memberNameSchema,
-  /** The nanny's release, such as `0.8`. A nanny of release 0.7 does not report it. */
+  /** The nanny's release, such as `0.9`. It is optional because a status that cannot be read counts as a failed member. */
   release: z.string().max(16).optional(),
   incarnation: z.int().min(0),
   etcd: z.strictObject({
@@ -232,8 +232,7 @@ export const nannyStatusSchema = z.strictObject({
   /** Grows with each change of etcd's users, roles and permissions, and when authentication is switched off. */
   authRevision: z.number().optional(),
   /**
-   * Switching it on does not raise `authRevision` (`AuthEnable` in server/auth/store.go). Absent while etcd does not run, and
-   * from a nanny of release 0.7.
+   * Switching it on does not raise `authRevision` (`AuthEnable` in server/auth/store.go). Absent while etcd does not run.
    */
   isAuthEnabled: z.boolean().optional(),
   /** The revision of the last compaction, 0 before the first. */

@@ -20,9 +20,6 @@ const pem = z.string().max(4096);
 /** PEM certificate requests by leaf role. The subject in them is ignored: the control plane decides it. */
 export const csrsSchema = z.strictObject({ peer: pem, server: pem, admin: pem, client: pem });
 
-/** A control plane of release 0.7 sends `withdrawn` and orders `raisesIndex` only to a nanny that asks for them. */
-const asksFor = z.literal(true).optional();
-
 export const whoSchema = { tenantId: tenantIdSchema, memberName: memberNameSchema };
 
 export const loadProblemLength = 200;
@@ -32,8 +29,6 @@ export const joinRequestSchema = z.strictObject({
   csrs: csrsSchema,
   /** Whether the member's disk holds etcd data already: a nanny that was restarted. */
   hasData: z.boolean(),
-  takesWithdrawn: asksFor,
-  raisesIndex: asksFor,
   /** The `token` of the last early load that has succeeded, or empty. Absent for a worker. */
   loaded: z.string().max(128).optional(),
   /** Why the early load has just failed. The nanny tries again. */
@@ -49,7 +44,6 @@ export const renewRequestSchema = z.strictObject({
    * For a trial only: requests certificates from the next CA, which already signs for clients but not yet for members.
    */
   authority: z.literal('next').optional(),
-  takesWithdrawn: asksFor,
 });
 
 export const issuedCertificatesSchema = z.strictObject({

@@ -40,10 +40,7 @@ export const reseedOrderSchema = z.strictObject({
   incarnation: z.int().min(2),
   /** The bump puts the new revisions above this one (`bumpFor`). */
   highestRevision: z.int().min(0),
-  /**
-   * Every lease gets a new ID. If this differs from the previous order, the seed is built again. A nanny of release 0.7
-   * refuses the field (400 `invalid-request`).
-   */
+  /** Every lease gets a new ID. If this differs from the previous order, the seed is built again. */
   reissueLeases: z.literal(true).optional(),
 });
 export type ReseedOrder = z.infer<typeof reseedOrderSchema>;

@@ -132,14 +132,8 @@ export class NannyHttpClient implements NannyClient {
     await this.#call(target, emptySchema, change('service', fence, order));
   }
 
-  async quarantine(target: NannyTarget, fence: number): Promise<boolean> {
-    try {
-      await this.#call(target, emptySchema, change('quarantine', fence, {}));
-      return true;
-    } catch (error) {
-      if (error instanceof ControlPlaneError && error.code === 'not-found') return false;
-      throw error;
-    }
+  async quarantine(target: NannyTarget, fence: number): Promise<void> {
+    await this.#call(target, emptySchema, change('quarantine', fence, {}));
   }
 
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
@@ -200,18 +194,8 @@ export class NannyHttpClient implements NannyClient {
     await this.#call(target, emptySchema, change('unseal', fence, { id }));
   }
 
-  async reseed(
-    target: NannyTarget,
-    fence: number,
-    order: ReseedOrder,
-  ): Promise<ReseedProgress | 'unsupported'> {
-    try {
-      return await this.#call(target, reseedProgressSchema, change('reseed', fence, { ...order }));
-    } catch (error) {
-      const isRefused = error instanceof ControlPlaneError && error.code === 'invalid-request';
-      if (isRefused && order.reissueLeases) return 'unsupported';
-      throw error;
-    }
+  async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
+    return await this.#call(target, reseedProgressSchema, change('reseed', fence, { ...order }));
   }
 
   async startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void> {

@@ -68,7 +68,7 @@ export type ApiCell = Pick<Cell, 'id' | 'taskDefinitions' | 'namespaceName' | 'b
   readonly closed?: boolean | undefined;
   /** Present with the setting `cellEndpoint`. */
   readonly endpoint?: CellEndpoint | undefined;
-  /** The image that new members get. Absent in a cell of release 0.7. */
+  /** The image that new members get. Absent in a registration that release 0.7 or earlier has stored. */
   readonly image?: { readonly release: string; readonly etcdVersions: readonly string[] } | undefined;
 };
 

@@ -166,19 +166,6 @@ describe('nanny apply', () => {
     });
   });
 
-  test('sends no change with --dry-run to a deployment that has no dry run, and says so', async () => {
-    world.requests.length = 0;
-    world.hooks.before = (_method, url) =>
-      url === '/v1/dry-run'
-        ? Response.json({ code: 'not-found', detail: 'No route.' }, { status: 404 })
-        : undefined;
-    const { code, err } = await dryRun(fleet);
-    expect([code, err]).toEqual([2, expect.stringContaining('too old to check changes')]);
-    expect(world.requests.filter(({ method }) => method !== 'GET').map(({ url }) => url)).toEqual([
-      '/v1/dry-run',
-    ]);
-  });
-
   test('changes nothing without the permission for a dry run, and names it', async () => {
     world.hooks.before = (_method, url) =>
       url === '/v1/dry-run' ? Response.json({ message: 'Forbidden' }, { status: 403 }) : undefined;

@@ -42,8 +42,8 @@ export interface NannyClient {
   /** Stops all writes with the alarm CORRUPT. */
   raiseCorrupt(target: NannyTarget, fence: number): Promise<void>;
   setService(target: NannyTarget, fence: number, order: ServiceOrder): Promise<void>;
-  /** Keeps clients away until `setService` ends that. @returns false for a nanny of release 0.7, which cannot */
-  quarantine(target: NannyTarget, fence: number): Promise<boolean>;
+  /** Keeps clients away until `setService` ends that. */
+  quarantine(target: NannyTarget, fence: number): Promise<void>;
   disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }>;
   hashKv(target: NannyTarget, revision: number, options?: { withLeasesAndAuth: true }): Promise<HashKvAnswer>;
   /** Makes the nanny compute its next hashes again. */
@@ -74,11 +74,8 @@ export interface NannyClient {
   seal(target: NannyTarget, fence: number, order: SealOrder): Promise<void>;
   /** Starts etcd again if the member's seal has this id and no reseed has begun. Does nothing otherwise. */
   unseal(target: NannyTarget, fence: number, order: SealOrder): Promise<void>;
-  /**
-   * Stops etcd permanently and builds a one-member cluster from its data. Ask again until `done` or `failed`.
-   * `unsupported`: the nanny does not know `reissueLeases`, and has done nothing.
-   */
-  reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress | 'unsupported'>;
+  /** Stops etcd permanently and builds a one-member cluster from its data. Ask again until `done` or `failed`. */
+  reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress>;
   startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void>;
   /** Stops etcd and starts another version's binary on the same disk, with these arguments. */
   swap(target: NannyTarget, fence: number, request: SwapRequest): Promise<void>;

@@ -1,4 +1,5 @@
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
+import { unsafeReleases } from '../../../contracts/release.ts';
 import { type BatchAnswer, namesFleet, serveQueue } from '../../engine/queue.ts';
 import type { SweepDeps } from '../../engine/sweep-deps.ts';
 import { sweepDisks } from '../../features/1-cluster/disks/sweep.ts';
@@ -23,7 +24,7 @@ type Deps = SweepDeps & FleetDeps;
  * The round that runs every minute in each cell. Its parts are independent, so a service that fails for now holds up
  * only the part that needs it. The next round tries again.
  */
-export async function sweepRound(deps: Omit<Deps, 'nannies'> & DuePatchDeps, deadline: Date): Promise<void> {
+export async function sweepRound(deps: Omit<Deps, 'nannies'> & Pick<DuePatchDeps, 'registry'>, deadline: Date): Promise<void> {
   const parts = [
     sweepDue,
     sweepCellHealth,
@@ -31,7 +32,7 @@ export async function sweepRound(deps: Omit<Deps, 'nannies'> & DuePatchDeps, dea
     sweepUnownedTasks,
     sweepDisks,
     sweepReservations,
-    startDuePatch,
+    () => startDuePatch({ ...deps, unsafeReleases }),
   ];
   const results = await Promise.allSettled([...parts.map((part) => part(deps)), serveFleet(deps, deadline)]);
   for (const result of results) {

@@ -7,10 +7,10 @@ import { routes } from '../../../client/api/generated/routes.ts';
 import { allKeys, permissionsSchema, rootUser } from '../../../contracts/spec/users.ts';
 import type { WantedCredentials } from './request.ts';
 
-/** These fields of a tenant's spec are absent if the API is of release 0.7. */
+/** The fields of a tenant's spec that decide access. */
 export const accessSchema = z.object({
-  auth: z.string().optional(),
-  users: z.record(z.string(), permissionsSchema.loose()).optional(),
+  auth: z.string(),
+  users: z.record(z.string(), permissionsSchema.loose()),
 });
 export type AccessSpec = z.infer<typeof accessSchema>;
 
@@ -33,13 +33,14 @@ export const isFirstCertificate = (wanted: WantedCredentials, held: Held): boole
  */
 export function withOwnUser(
   spec: Readonly<Record<string, unknown>>,
-  { auth, users = {} }: AccessSpec,
+  current: AccessSpec | undefined,
   wanted: WantedCredentials,
   held: Held,
 ): Readonly<Record<string, unknown>> {
   if (spec.users === undefined) return spec;
+  const users = current?.users ?? {};
   // The API refuses a switch that leaves a certificate without a user. A password must be set before it, too.
-  const needsUser = spec.auth === 'on' && auth === 'off' && wanted.CommonName;
+  const needsUser = spec.auth === 'on' && current?.auth === 'off' && wanted.CommonName;
   const own = [userOf(wanted, held), heldUser(wanted, held)].flatMap((name) => {
     if (name === undefined || name === rootUser) return [];
     if (Object.hasOwn(users, name)) return [[name, users[name]]];

@@ -111,7 +111,7 @@ export async function keepCredentials(
     stale ?? (known && (await isRevoked(known, deps.api)) ? 'their certificate was revoked' : undefined);
   const user = userOf(wanted, known);
   const isFirst = isFirstCertificate(wanted, known);
-  const { password, passwordHash } = await loginOf(wanted, known, spec, deps);
+  const { password, passwordHash } = await loginOf(wanted, known, deps);
   if (known !== undefined && why === undefined) {
     const moved = Object.entries(where).some(([name, value]) => known[name as keyof Where] !== value);
     if (!moved) return { where };
@@ -150,13 +150,11 @@ export async function keepCredentials(
 async function loginOf(
   wanted: WantedCredentials,
   known: Stored | undefined,
-  { auth }: AccessSpec,
   { api, createPassword }: CredentialsDeps,
 ): Promise<{ password?: string; passwordHash?: string | undefined }> {
   if (wanted.CommonName) return {};
   const kept = isFirstCertificate(wanted, known) ? undefined : known?.password;
   const password = kept ?? createPassword();
-  if (auth === undefined) return { password };
   const login = { user: userOf(wanted, known), password, isNew: kept === undefined };
   return { password, passwordHash: await keepPassword(api, wanted.TenantId, login) };
 }

@@ -15,7 +15,7 @@ const tenantSchema = z
   .object(tenantDocumentSchema.shape)
   .pick({ phase: true, reason: true, createdAt: true, id: true, restoredFrom: true })
   .extend({
-    stackResources: z.array(z.object(stackResourceSchema.shape)).optional(),
+    stackResources: z.array(z.object(stackResourceSchema.shape)),
     departure: z.object(departureSchema.shape).nullish(),
     operation: z
       .object({ operationId: z.string(), kind: z.string(), state: z.string(), message: z.string() })

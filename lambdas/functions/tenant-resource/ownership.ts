@@ -19,7 +19,7 @@ const resourceOf = ({ StackId, LogicalResourceId }: CustomResourceEvent): string
   `${StackId}/${LogicalResourceId}`;
 
 const entryOf = (event: CustomResourceEvent, { stackResources }: Tenant) =>
-  stackResources?.find(({ resource }) => resource === resourceOf(event));
+  stackResources.find(({ resource }) => resource === resourceOf(event));
 
 /** Why the deletion of this resource must leave the tenant. */
 export async function reasonToKeep(
@@ -28,7 +28,7 @@ export async function reasonToKeep(
   { stacks }: OwnershipDeps,
 ): Promise<string | undefined> {
   if (tenant === undefined) return undefined;
-  const other = tenant.stackResources?.find(({ resource }) => resource !== resourceOf(event));
+  const other = tenant.stackResources.find(({ resource }) => resource !== resourceOf(event));
   if (other !== undefined) return `${other.resource} manages it`;
   const isUndone = entryOf(event, tenant)?.adopted && (await stacks.isRollingBack(event.StackId));
   return isUndone ? 'its adoption is rolled back' : undefined;
@@ -42,7 +42,6 @@ export async function claim(
   progress: Progress,
   { api, roleName }: OwnershipDeps,
 ): Promise<void> {
-  if (tenant.stackResources === undefined) return;
   const { tenantId, retained } = ask.wanted;
   const known = entryOf(event, tenant);
   if (known?.retained === retained) return;

@@ -57,8 +57,7 @@ export interface Observed {
   > & {
     readonly aside: readonly Pick<OperationRef, 'operationId'>[];
     readonly departure?: TenantDocument['departure'] | undefined;
-    /** Absent if the API is of release 0.7. */
-    readonly stackResources?: TenantDocument['stackResources'] | undefined;
+    readonly stackResources: TenantDocument['stackResources'];
   };
   /** For a deletion: why it must leave the tenant. */
   readonly keptBecause?: string | undefined;
@@ -155,8 +154,6 @@ function whyNotManaged(ask: Ask, seen: SeenTenant, progress: Progress, roleName:
   const { tenantId, adopt } = ask.wanted;
   if (isNew(ask) && !progress.created && !adopt && !(ask.kind === 'update' && isBy(seen.creator, roleName)))
     return takenText(tenantId);
-  if (ask.kind === 'create' && !progress.created && tenant.stackResources === undefined)
-    return `Tenant "${tenantId}" cannot be adopted safely, because its deployment is older than this construct. Upgrade the deployment first.`;
   if (seen.whose === 'other') return otherText(tenantId);
   if (seen.whose === 'unknown' && !adopt) return unknownText(tenantId);
   if (tenant.phase === 'deleting')

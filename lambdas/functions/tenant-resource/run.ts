@@ -111,7 +111,7 @@ async function advance(
     switch (move.do) {
       case 'put': {
         const held = await storedIn(deps.vault, credentials.SecretArn);
-        const spec = withOwnUser(ask.wanted.spec, tenant?.spec ?? {}, credentials, held);
+        const spec = withOwnUser(ask.wanted.spec, tenant?.spec, credentials, held);
         return { progress: await put({ ...ask, wanted: { ...ask.wanted, spec } }, progress, deps.api) };
       }
       case 'delete':

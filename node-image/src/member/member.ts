@@ -34,7 +34,6 @@ import {
   type EtcdCommand,
   isSameCommand,
   noInitialCheck,
-  withoutCompactionCheck,
 } from '../process/command.ts';
 import { findProgram } from '../process/programs.ts';
 import type { Readiness } from '../process/readiness.ts';
@@ -394,7 +393,6 @@ export class RunningMember {
       arguments: [
         ...this.#raftLog
           .argumentsFor(etcdArguments, etcdVersion)
-          .map(withoutCompactionCheck)
           .map((argument) =>
             argument.replaceAll('{{data}}', disk.etcdDirectory).replaceAll('{{pki}}', pki.directory),
           ),

@@ -16,7 +16,3 @@ export const noInitialCheck = (etcdArguments: readonly string[]): string[] =>
     const changed = argument.replace(/(initial-corrupt-check|InitialCorruptCheck)=true/, '$1=false');
     return changed === argument ? [] : changed;
   });
-
-/** The nanny makes this check itself (hash/compaction-check.ts). A control plane of release 0.7 still enables it. */
-export const withoutCompactionCheck = (argument: string): string =>
-  argument.replace(/(compact-hash-check-enabled|CompactHashCheck)=true/, '$1=false');

@@ -5,7 +5,7 @@ import type { VirtualClock } from './virtual-clock.ts';
 // The planned work that a nanny reports, as in node-image/src/member/service.ts.
 
 export function beginMaintenance(member: SimMember, work: 'restart' | 'defragmentation', now: number): void {
-  const servesUnderAlarm = member.disk!.answers && member.raft!.corruptAlarm && !member.isOfRelease07;
+  const servesUnderAlarm = member.disk!.answers && member.raft!.corruptAlarm;
   if (member.state !== 'ready' && !servesUnderAlarm) return;
   const { dbSize } = member.disk!;
   const limitMs = restartLimitMs(dbSize) + (work === 'restart' ? 0 : defragmentLimitMs(dbSize));

@@ -52,8 +52,6 @@ export interface SimMember {
   outUntil?: number;
   /** It is out of service without a time limit, because its data is suspect. */
   quarantined?: boolean;
-  /** Its nanny is of release 0.7, which has only the order that expires, and reports no alarms of a seed. */
-  isOfRelease07?: boolean;
   /** The keys of the snapshots that its nanny has begun to upload. */
   uploads?: readonly string[];
   /** When connections to it were last cut or restored, ms. */
@@ -81,8 +79,6 @@ export interface SimMember {
   startedSeed?: Seed;
   /** Its etcd does not run until this seal is lifted. */
   sealed?: Seal;
-  /** Its nanny is of release 0.7, which refuses to give leases new IDs. */
-  keepsLeaseIds?: true;
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }
@@ -175,7 +171,6 @@ export const argument = (boot: { etcdArguments: string[] }, name: string): strin
 /** A nanny's request for certificates. */
 export const asked = {
   csrs: { peer: 'csr', server: 'csr', admin: 'csr', client: 'csr' },
-  takesWithdrawn: true,
 };
 
 const zeros = new Map<string, string>();

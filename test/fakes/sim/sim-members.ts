@@ -38,7 +38,7 @@ import {
   type SimMember,
 } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
-import { buildSeed, hasSeedFor, refusesOrder } from './sim-seed.ts';
+import { buildSeed, hasSeedFor } from './sim-seed.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';
 import { noVoterLeft } from './sim-worker.ts';
@@ -178,13 +178,11 @@ export class SimMembers extends SimNannies implements NannyClient {
     if (isOut) this.o.clock.at(outSeconds * 1_000, () => this.#reopen(member));
   }
 
-  async quarantine(target: NannyTarget, fence: number): Promise<boolean> {
+  async quarantine(target: NannyTarget, fence: number): Promise<void> {
     const member = this.fenced(target, fence);
-    if (member.isOfRelease07) return false;
     member.quarantined = true;
     if (!member.disk?.gated) handOverLeadership(member);
     this.#setGate(member, true);
-    return true;
   }
 
   #setGate(member: SimMember, isClosed: boolean): void {
@@ -247,7 +245,6 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async reseed(target: NannyTarget, fence: number, order: ReseedOrder): ReturnType<NannyClient['reseed']> {
-    if (refusesOrder(this.at(target), order)) return 'unsupported';
     const member = this.fenced(target, fence);
     const { raft, disk, task } = member;
     if (member.reseed === undefined && order.incarnation <= member.boot!.incarnation) {

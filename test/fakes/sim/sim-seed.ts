@@ -5,10 +5,6 @@ import { hexId } from './raft.ts';
 import { type SimMember, simulatedLeases } from './sim-member.ts';
 import { wholeLogOf } from './sim-status.ts';
 
-/** Nannies of release 0.7 do not know `reissueLeases`. */
-export const refusesOrder = ({ keepsLeaseIds }: SimMember, order: ReseedOrder): boolean =>
-  Boolean(order.reissueLeases && keepsLeaseIds);
-
 export const hasSeedFor = ({ reseed }: SimMember, order: ReseedOrder): boolean =>
   reseed !== undefined && (reseed.seed.reissuedLeases !== undefined) === Boolean(order.reissueLeases);
 

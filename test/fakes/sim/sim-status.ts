@@ -62,7 +62,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     at: now.toISOString(),
     tenantId: task.tenantId,
     memberName: task.memberName,
-    ...(!member.isOfRelease07 && { release }),
+    release,
     incarnation: boot?.incarnation ?? 0,
     etcd: {
       state,
@@ -84,7 +84,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     ...(member.failure === 'disk-full' && { disk: { totalBytes: task.storageGiB * 2 ** 30, freeBytes: 0 } }),
     // While Status gets no answer, the nanny has no `self` and no alarms, and gets the member list from the peer port
     // (node-image/src/observe/observer.ts).
-    ...(runs && !member.isOfRelease07 && { isAuthEnabled: raft.auth.isEnabled }),
+    ...(runs && { isAuthEnabled: raft.auth.isEnabled }),
     ...(runs && disk.answers && about(member, raft, disk, world)),
     ...(runs && !disk.answers && disk.config.has(disk.etcdId) && { view: viewOf(member, raft, disk, world) }),
     ...(runs && !disk.answers && !disk.config.has(disk.etcdId) && { view: initialView(member, raft) }),
@@ -93,8 +93,8 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
 }
 
 /** As in node-image/src/member/recovery.ts. */
-function alarmsOfSeed({ reseed, isOfRelease07 }: SimMember, now: Date): NannyStatus['alarms'] {
-  if (reseed === undefined || reseed.doneAt > now.getTime() || isOfRelease07) return [];
+function alarmsOfSeed({ reseed }: SimMember, now: Date): NannyStatus['alarms'] {
+  if (reseed === undefined || reseed.doneAt > now.getTime()) return [];
   return reseed.state.alarms?.filter(({ alarm }) => alarm === 'CORRUPT') ?? [];
 }
 

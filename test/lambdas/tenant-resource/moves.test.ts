@@ -26,7 +26,7 @@ async function send(type: string, path: string, properties: object = {}, old: ob
 const adopt = { Adopt: 'true' };
 const exists = async () => (await world.store.get('acme'))?.status.phase === 'available';
 
-/** As release 0.7 leaves it. */
+/** As release 0.7 has stored it. */
 async function forgetResources() {
   const { stackResources: _, ...tenant } = (await world.store.get('acme'))!;
   await world.store.save({ ...tenant, recordVersion: tenant.recordVersion + 1 }, tenant.recordVersion);
@@ -102,7 +102,7 @@ test('recording that a resource is retained does not undo changes that were made
   expect((await world.store.get('acme'))?.spec.monthlyBackups).toBe(12);
 });
 
-test('the API does not let the function of release 0.7 delete a tenant that another stack has adopted', async () => {
+test('the API does not let the function of a stack delete a tenant that another stack has adopted', async () => {
   await send('Create', 'other/Moved');
   const env = signed('arn:aws:sts::111122223333:assumed-role/app-EtcdTenantHandler1a2b3c4d-XyZ/function');
   const { status } = await world.send('DELETE', '/v1/tenants/acme', undefined, { env });

@@ -448,12 +448,12 @@ describe('renewal', () => {
     expect(stored().certificate).toBe(second);
   });
 
-  test('keeps the credentials if the control plane is too old to list certificates', async () => {
+  test('keeps the credentials if it may not list the certificates yet', async () => {
     await world.create();
     const first = stored().certificate;
     world.beforeCall(async (call) => {
       if (call === 'GET /v1/tenants/acme/credentials')
-        throw new ApiRefusal('method-not-allowed', 'POST only');
+        throw new ApiRefusal('forbidden', 'Forbidden');
     });
     await renew();
     expect([stored().certificate, world.calls.at(-1)]).toEqual([first, 'GET /v1/tenants/acme/credentials']);

@@ -11,11 +11,9 @@ const servingVoters = (tenant: TenantRecord, observation: Observation): NannySta
     .flatMap(({ name }) => statusOf(name, tenant, observation) ?? [])
     .filter(isServing);
 
-/** The leader if it can take the order, so that concurrent orders meet in one nanny. A nanny of release 0.7 cannot. */
-function chooseMember(serving: readonly NannyStatus[]): NannyStatus | undefined {
-  const able = serving.filter(({ release }) => release !== undefined);
-  return able.find(({ self }) => self?.etcdId === self?.leader) ?? able[0];
-}
+/** The leader if it serves, so that concurrent orders meet in one nanny. */
+const chooseMember = (serving: readonly NannyStatus[]): NannyStatus | undefined =>
+  serving.find(({ self }) => self?.etcdId === self?.leader) ?? serving[0];
 
 /**
  * What has to happen before a cluster gets DNS records.

@@ -6,10 +6,7 @@ import { withConditionList, withPhaseOf, withPhaseOfHealth } from '../../../engi
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withOutage } from '../../1-cluster/health/outage.ts';
 
-/**
- * Records a stage of the tenant's move. In the phase `moved` nothing repairs, recovers or observes the cluster. Release
- * 0.4 cannot read a record with that phase, so a rollback of the deployment does not lift the fence either.
- */
+/** Records a stage of the tenant's move. In the phase `moved` nothing repairs, recovers or observes the cluster. */
 export function withDeparture(before: TenantRecord, departure: Departure, now: Date): TenantRecord {
   const tenant = { ...before, departure };
   const since = now.toISOString();

@@ -9,7 +9,7 @@ import {
   minorOf,
   newestOfMinor,
 } from '../../../../contracts/etcd/versions.ts';
-import { previousRelease, release, unsafeReleases } from '../../../../contracts/release.ts';
+import { release } from '../../../../contracts/release.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import type { ApiCell } from '../../../model/cell.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -51,6 +51,7 @@ const isCurable = (version: string, offered: readonly string[]): boolean =>
 export function withNewMarks(
   due: DuePatches | undefined,
   offered: readonly string[],
+  unsafeReleases: readonly string[],
   now: Date,
 ): Omit<DuePatches, 'recordVersion'> | undefined {
   const marks = [
@@ -73,13 +74,12 @@ export const mustWait = (due: DuePatches, newest: Rollout | undefined): boolean 
   newest?.state === 'running' || (newest?.stopped !== undefined && newest.stopped.at >= due.since);
 
 /** What is unsafe about the tenant, if a fleet patch can cure it. */
-export function whyUnsafe(tenant: TenantRecord, offered: readonly string[]): string | undefined {
+export function whyUnsafe(tenant: TenantRecord, offered: readonly string[], unsafeReleases: readonly string[]): string | undefined {
   const voters = membersIn(tenant, 'voting');
   const versions = [tenant.spec.version, ...voters.flatMap((member) => versionOf(member) ?? [])];
   const version = versions.find((each) => isCurable(each, offered));
   if (version !== undefined) return `etcd ${version} is unsafe: ${deprecationOf(version)!.reason}`;
-  // A nanny of release 0.7 does not report its release.
-  const releases = voters.flatMap(({ seen }) => (seen ? (seen.release ?? previousRelease) : []));
+  const releases = voters.flatMap(({ seen }) => seen?.release ?? []);
   const unsafe = releases.find((each) => unsafeReleases.includes(each));
   return unsafe && `the member image of release ${unsafe} is unsafe`;
 }

@@ -46,10 +46,6 @@ async function torn(prepare: (world: World) => unknown = () => {}) {
   return { world, intact: await tear(world) };
 }
 
-const ofRelease07 = (world: World) => {
-  for (const member of running(world)) member.isOfRelease07 = true;
-};
-
 async function expectIntactService(world: World): Promise<void> {
   await world.settle(400);
   expect(await problems(world)).toEqual([]);
@@ -58,11 +54,8 @@ async function expectIntactService(world: World): Promise<void> {
 }
 
 describe('without a verdict', () => {
-  test.each([
-    ['members', undefined],
-    ['members of release 0.7', ofRelease07],
-  ])('%s refuse clients for hours, and the trusted one serves again', async (_who, prepare) => {
-    const { world, intact } = await torn(prepare);
+  test('members refuse clients for hours, and the trusted one serves again', async () => {
+    const { world, intact } = await torn();
     expect(await world.until(isRead(world), 3_900)).toBe(false);
     const ready = (await record(world)).status.conditions.find(({ type }) => type === 'Ready');
     expect(ready?.message).toContain('they refuse clients until it is known which copy is right');
@@ -156,9 +149,8 @@ test.each([
 });
 
 describe('a recovery from a survivor whose alarm CORRUPT the control plane has not seen', () => {
-  async function recovered(prepare: (world: World) => unknown = () => {}) {
+  async function recovered() {
     const world = await started();
-    prepare(world);
     const [survivor, others] = [leaderOf(world), followersOf(world)];
     world.members.damage(survivor);
     raftOf(world).compareHashes();
@@ -176,11 +168,5 @@ describe('a recovery from a survivor whose alarm CORRUPT the control plane has n
     const world = await recovered();
     expect(await world.until(isRead(world), 600)).toBe(false);
     expect([(await record(world)).incarnation.number, inDns(world)]).toEqual([2, []]);
-  });
-
-  test('stops serving within seconds if the survivor is of release 0.7', async () => {
-    const world = await recovered(ofRelease07);
-    await world.settle(30);
-    expect([world.members.rafts.length, readable(world).map(nameOf), inDns(world)]).toEqual([2, [], []]);
   });
 });

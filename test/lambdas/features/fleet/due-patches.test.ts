@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { release } from '../../../../contracts/release.ts';
+import { previousRelease, release } from '../../../../contracts/release.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { versionGate as gate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
 import { startDuePatch } from '../../../../lambdas/features/5-oversight/fleet/sweep/start-due.ts';
@@ -17,11 +17,12 @@ const path = '/v1/fleet/patch';
 function round(
   { store, clock, ids }: Pick<World['deps'], 'store' | 'clock' | 'ids'>,
   images: ApiCell['image'][] = [{ release, etcdVersions: offered }],
+  unsafeReleases: string[] = [],
 ) {
   const taskDefinitions = { ebs: 'ebs:2', ephemeral: 'ephemeral:2' };
   const cells = images.map((image, n) => ({ id: `cell-${n + 1}`, taskDefinitions, image }) as ApiCell);
   const registry = { list: async () => cells.map((cell) => ({ cell, state: 'complete' as const })) };
-  return startDuePatch({ store, clock, ids, log, registry });
+  return startDuePatch({ store, clock, ids, log, registry, unsafeReleases });
 }
 
 describe('after a deploy', () => {
@@ -60,7 +61,7 @@ describe('after a deploy', () => {
   });
 
   test.each([
-    ['of the previous release', undefined],
+    ['of the previous release', { release: previousRelease, etcdVersions: offered }],
     ['with other versions', { release, etcdVersions: ['3.6.16'] }],
   ])('nothing starts while a cell has an image %s', async (_, image) => {
     await round(world.deps, [{ release, etcdVersions: offered }, image]);
@@ -89,6 +90,14 @@ describe('after a deploy', () => {
     expect(await rollout()).toMatchObject({ state: 'done', version: '3.6.18' });
   });
 
+  test('an unsafe image is a new mark', async () => {
+    await round(world.deps);
+    await world.send('POST', `${path}/stop`);
+    world.advance(86_400_000);
+    await round(world.deps, undefined, [previousRelease]);
+    expect((await rollout())?.state).toBe('running');
+  });
+
   test('the patch of an operator goes first, and the automatic one follows', async () => {
     await round(world.deps);
     expect((await world.send('GET', `${path}/preview?version=3.6`)).body.blockedBy).toBeUndefined();
@@ -99,28 +108,26 @@ describe('after a deploy', () => {
 });
 
 describe('a running tenant', () => {
-  const reporting = async (version: string, nannyRelease: string | undefined) => {
+  const reporting = async (version: string, nannyRelease: string, unsafeReleases = [previousRelease]) => {
     const world = await created({}, { version });
     await updateTenant(world, (await world.store.get('acme'))!, (tenant) =>
       withMembers(
         tenant,
-        membersIn(tenant, 'voting').map((member) => {
-          const { release: _, ...seen } = member.seen!;
-          return { ...member, seen: { ...seen, ...(nannyRelease && { release: nannyRelease }) } };
-        }),
+        membersIn(tenant, 'voting').map((member) => ({ ...member, seen: { ...member.seen!, release: nannyRelease } })),
       ),
     );
-    await round(world);
+    await round(world, undefined, unsafeReleases);
     return world;
   };
 
   test('starts no patch if it is safe', async () => {
     expect(await (await reporting('3.6.18', release)).store.getRollout()).toBeUndefined();
+    expect(await (await reporting('3.6.18', previousRelease, [])).store.getRollout()).toBeUndefined();
   });
 
   test('starts one if only its image is unsafe', async () => {
-    const rollout = await (await reporting('3.6.18', undefined)).store.getRollout();
-    expect(rollout?.events[0]?.message).toContain('image of release 0.7 is unsafe');
+    const rollout = await (await reporting('3.6.18', previousRelease)).store.getRollout();
+    expect(rollout?.events[0]?.message).toContain(`image of release ${previousRelease} is unsafe`);
   });
 
   test('is patched an hour after the deploy, and not before', async () => {

@@ -57,12 +57,12 @@ describe('leases get new IDs', () => {
     expect(await timeline(world)).toMatch(/is lost\. Reissued 2 leases with new IDs/);
   });
 
-  test('through a worker if that survivor is of release 0.7, and the first backup has them', async () => {
+  test('through a worker if that survivor cannot build a cluster, and the first backup has them', async () => {
     const world = await withOneSurvivor();
-    for (const member of world.members.all()) member.keepsLeaseIds = true;
+    world.members.reseed = async () => ({ state: 'failed', problem: 'no space left on device' });
     await recovered(world);
     expect(leaseIdsOf(world)).toEqual(reissued);
-    expect(await timeline(world)).toMatch(/too old to give leases new IDs.*begins from revision 700/s);
+    expect(await timeline(world)).toMatch(/no space left on device.*begins from revision 700/s);
     const beginning = (await world.store.listBackups('acme')).find(({ reason }) => reason === 'beginning');
     expect(world.members.bucket.at(beginning!.key)?.snapshot.leaseIds).toBe(leaseIdsOf(world)[1]);
   });

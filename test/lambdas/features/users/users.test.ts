@@ -155,18 +155,13 @@ describe('a change of the users', () => {
     expect([...etcd.users.get('app').roles]).toEqual(['etcd-nanny:app']);
   });
 
-  test('is refused to an operator, for root, above the limit, and for members of release 0.7', async () => {
+  test('is refused to an operator, for root, and above the limit', async () => {
     const { world, setUsers } = await tenantWith();
     for (const spec of [{ auth: 'off' }, { users: { app: {} } }])
       expect((await world.send('PATCH', `${path}/settings`, { spec })).status).toBe(403);
     expect((await setUsers({ root: {} })).status).toBe(400);
     const many = Object.fromEntries(Array.from({ length: 251 }, (_, number) => [`u${number}`, {}]));
     expect((await setUsers(many)).body.detail).toContain('at most 250');
-    await world.write('acme', (tenant) => {
-      const { release: _release, ...seen } = tenant.members.maaaaaaaa.seen;
-      return { ...tenant, members: { ...tenant.members, maaaaaaaa: { ...tenant.members.maaaaaaaa, seen } } };
-    });
-    expect((await setUsers({ app: {} })).body.detail).toContain('nanny upgrade acme');
   });
 
   test('reaches the same state if the nanny is interrupted at any call', async () => {

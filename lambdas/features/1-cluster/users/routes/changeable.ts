@@ -4,7 +4,6 @@ import { userLimits, usersSchema } from '../../../../../contracts/spec/users.ts'
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';
-import { membersIn } from '../../../../model/members.ts';
 import type { Operation } from '../../../../model/operation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { maxWaiting } from '../../../../model/record/users.ts';
@@ -12,17 +11,10 @@ import { withWaiting } from '../changes.ts';
 
 /** @param tenant the record with the change @throws ApiError, InvalidRequestError */
 export function requireApplicable(tenant: TenantRecord): TenantRecord {
-  const { tenantId, spec } = tenant;
   requireAccepted(tenant, 'update');
-  if (membersIn(tenant, 'voting').some(({ seen }) => seen?.healthy && seen.release === undefined)) {
-    throw new ApiError(
-      'not-available',
-      `The members of "${tenantId}" run the image of release 0.7, which cannot manage users. Replace them first: nanny upgrade ${tenantId} --version ${spec.version} --wait`,
-    );
-  }
   if (Object.keys(tenant.users?.passwords ?? {}).length > userLimits.passwords)
     throw new ApiError('conflict', `At most ${userLimits.passwords} users of a tenant can have a password.`);
-  const { error } = usersSchema.safeParse(spec.users);
+  const { error } = usersSchema.safeParse(tenant.spec.users);
   if (error === undefined) return tenant;
   const problems = problemsOf(error, 'spec.users');
   throw new InvalidRequestError(`The users of a tenant ${problems[0]!.message}.`, problems);

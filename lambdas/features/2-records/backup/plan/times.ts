@@ -69,7 +69,7 @@ function marksOfStream({ current }: Catalogue, incarnation: number): TimeMark[] 
   return [{ revision: current.revision, reachedAt: unknownReachedAt, currentAt: Date.parse(current.at) }];
 }
 
-/** The recorded progress at a break. It stands in for a closing delta that is missing, as with a nanny of release 0.7. */
+/** The recorded progress at a break. It stands in for a closing delta that is missing, as in backups of release 0.7. */
 const markBeforeGap = ({ afterRevision, since }: StreamGap): TimeMark => ({
   revision: afterRevision,
   reachedAt: unknownReachedAt,

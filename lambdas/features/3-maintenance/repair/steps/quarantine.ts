@@ -6,19 +6,14 @@ import { membersIn } from '../../../../model/members.ts';
 import { withDispute, withQuarantineOrder } from '../../../1-cluster/consistency/changes.ts';
 import { refusesClients } from '../../../1-cluster/quorum/avoided.ts';
 
-/** The longest time for which a nanny of release 0.7 keeps clients away without a new order. */
-const longestOutSeconds = 3_600;
-
 /** The steps that keep clients away from members whose data is suspect. */
 export function quarantineHandlers({
   nannies,
 }: {
   readonly nannies: Pick<NannyClient, 'quarantine' | 'setService'>;
 }) {
-  async function send(target: NannyTarget, fence: number, isQuarantined: boolean): Promise<void> {
-    if (isQuarantined && (await nannies.quarantine(target, fence))) return;
-    await nannies.setService(target, fence, { outSeconds: isQuarantined ? longestOutSeconds : 0 });
-  }
+  const send = (target: NannyTarget, fence: number, isQuarantined: boolean): Promise<void> =>
+    isQuarantined ? nannies.quarantine(target, fence) : nannies.setService(target, fence, { outSeconds: 0 });
 
   return {
     'confirm-dispute': async (_step, { now }) => ({

@@ -9,7 +9,6 @@ import { settingsOf } from '../../../../../contracts/spec/member-settings.ts';
 import { withoutBackoff } from '../../../../engine/backoff.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
 import { attempt, fencingTokenOf } from '../../../../engine/nanny-calls.ts';
-import { statusOf } from '../../../../engine/observe/nanny-status.ts';
 import { taskState } from '../../../../engine/observe/observation.ts';
 import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
 import type { NannyClient } from '../../../../engine/ports/nanny.ts';
@@ -44,7 +43,7 @@ const firstBackupSeconds = 3;
 
 export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }: ReseedDeps) {
   return {
-    async reseed({ member: name, reissueLeases }, { tenant, observation }) {
+    async reseed({ member: name, reissueLeases }, { tenant }) {
       const member = tenant.members[name];
       if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
       const { seed: earlier } = handoverOf(tenant)!;
@@ -63,8 +62,6 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
       };
       return attempt(async () => {
         const progress = await nannies.reseed({ tenant, ip: member.ip }, fencingTokenOf(tenant), order);
-        if (progress === 'unsupported')
-          return withoutNewIds(name, statusOf(name, tenant, observation)?.reseed !== undefined);
         if (progress.state === 'running') return notYet(`${name} is building a new cluster from its data`);
         if (progress.state === 'failed') {
           return {
@@ -75,7 +72,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
           };
         }
         const { seed } = progress;
-        if (reissueLeases && seed.reissuedLeases === undefined) return withoutNewIds(name, true);
+        if (reissueLeases && seed.reissuedLeases === undefined) return withoutNewIds(name);
         return {
           message: `${name} has built a new cluster from its data: revision ${seed.revision}.`,
           mutate: changingHandover((handover) => ({ ...handover, seed: { ...seed, member: name } })),
@@ -175,16 +172,13 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
 }
 
 /**
- * A nanny of release 0.7 cannot give leases new IDs, so a worker does that with its snapshot. A member that has begun a seed
- * can no longer upload one. Its data matters more than the IDs, so its seed is used as it is.
+ * A nanny that has already started its seed cannot build it again. Its data matters more than the IDs, so the seed is used as
+ * it is.
  */
-function withoutNewIds(name: string, hasBegunSeed: boolean): Outcome {
-  const problem = `The image of ${name} is too old to give leases new IDs`;
-  const what = `${hasBegunSeed ? 'leases' : 'seed'} ${name}`;
+function withoutNewIds(name: string): Outcome {
+  const problem = `${name} has not given the leases new IDs`;
   return {
-    message: hasBegunSeed
-      ? `${problem}, so they keep their IDs. Restart the clients that hold locks after the recovery.`
-      : `${problem}, so new tasks start from its snapshot.`,
-    mutate: changingHandover((handover) => withSetAside(handover, { what, problem })),
+    message: `${problem}, so they keep their IDs. Restart the clients that hold locks after the recovery.`,
+    mutate: changingHandover((handover) => withSetAside(handover, { what: `leases ${name}`, problem })),
   };
 }

@@ -19,6 +19,8 @@ const heldAtOnce = 256;
 
 export type DuePatchDeps = Pick<FleetDeps, 'store' | 'clock' | 'ids' | 'log'> & {
   readonly registry: Pick<CellRegistry, 'list'>;
+  /** The list in contracts/release.ts. */
+  readonly unsafeReleases: readonly string[];
 };
 
 /** Starts the next fleet patch that a deploy has made due. Every cell's sweep tries that, and one of them succeeds. */
@@ -35,9 +37,9 @@ export async function startDuePatch(deps: DuePatchDeps): Promise<void> {
   }
 }
 
-async function readDue({ store, clock }: DuePatchDeps, offered: readonly string[]) {
+async function readDue({ store, clock, unsafeReleases }: DuePatchDeps, offered: readonly string[]) {
   const stored = await store.getDuePatches();
-  const marked = withNewMarks(stored, offered, clock.now());
+  const marked = withNewMarks(stored, offered, unsafeReleases, clock.now());
   if (marked === undefined) return stored;
   const version = stored?.recordVersion ?? 0;
   const due = { ...marked, recordVersion: version + 1 };
@@ -68,7 +70,7 @@ async function startNext(
 
 /** By minor version, what is unsafe about one of its tenants. */
 async function unsafeMinors(
-  { store }: DuePatchDeps,
+  { store, unsafeReleases }: DuePatchDeps,
   offered: readonly string[],
 ): Promise<Map<string, string>> {
   const reasons = new Map<string, string>();
@@ -76,7 +78,7 @@ async function unsafeMinors(
   for (let from = 0; from < ids.length; from += heldAtOnce) {
     const { tenants } = await readTenants(store, ids.slice(from, from + heldAtOnce));
     for (const tenant of tenants.values()) {
-      const reason = tenant && whyUnsafe(tenant, offered);
+      const reason = tenant && whyUnsafe(tenant, offered, unsafeReleases);
       if (reason !== undefined) reasons.set(minorOf(tenant!.spec.version), reason);
     }
   }
