@@ -259,6 +259,10 @@ export const formats: Readonly<Record<string, Format>> = {
     file: 'lambdas/model/queue-entry.ts',
     versions: [{ hash: '200869ded620', since: 'waiting work is listed' }],
   },
+  deletedTenantSchema: {
+    file: 'lambdas/features/5-oversight/availability/deleted.ts',
+    versions: [{ hash: 'f59860bc5efe', since: 'deleted tenants stay in the reports of availability and usage' }],
+  },
   cloudFileSchema: { file: files.cloudFileSchema, versions: [released('d0a0b650b487')] },
   clientRecordSchema: {
     file: 'lambdas/model/record/certificates.ts',
