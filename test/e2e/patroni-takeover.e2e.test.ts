@@ -30,7 +30,7 @@ test('Patroni keeps its primary on a tenant of the latest release, through the d
 
   const after = await cloud.tenant('ha');
   expect(namesOf(after).filter((name) => namesOf(before).includes(name))).toEqual([]);
-  expect(after.spec.grpc).toBe('shared');
+  expect(after.spec.grpc).toBe(before.spec.grpc);
   await patroni.reachEtcd();
   expect([await patroni.primary(), patroni.sql('create table kept (n int)')]).toEqual(['n1', 'CREATE TABLE']);
   expect(await patroni.nodes[0]!.ask('/history')).toEqual([]);

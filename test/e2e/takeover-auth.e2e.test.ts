@@ -13,15 +13,14 @@ import { rootClient } from './support/scenarios/tenant-users.ts';
 let previous: ReleasedDeployment;
 afterAll(() => previous?.dispose());
 
-test('a tenant of release 0.7 is switched on, and its client loses no write', async ({ onTestFinished }) => {
+test('a tenant of release 0.8 is switched on, and its client loses no write', async ({ onTestFinished }) => {
   previous = await startRelease(previousCommit, {});
   const { cloud } = previous;
-  const { version } = await cloud.create('acme');
+  const { version } = await cloud.create('acme', { auth: 'off' });
   const { caBundle: ca, certificate: cert, privateKey: key } = await issueCredentials(cloud, 'acme', 'app');
   await cloud.cloud.stacks.own.update(await previous.synthesized('next'));
   expect((await cloud.tenant('acme')).spec.auth).toBe('off');
 
-  // The deploy may have begun to replace the members already. This request then joins that operation.
   await cloud.ended(await operating(() => cloud, 'acme').change({ version }), 600_000);
 
   const app = new EtcdClient((await cloud.tenant('acme')).endpoints[0], { ca, cert, key });

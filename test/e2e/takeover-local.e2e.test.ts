@@ -31,7 +31,7 @@ const setUp = [
   'auth enable',
 ];
 
-test.each(['d9c5e007', previousCommit])(
+test.each(['d9c5e007', 'b5be1d11', previousCommit])(
   'the state of %s starts with its keys, users and backups, and without a recovery',
   async (commit) => {
     checkout = checkOut(commit);
@@ -48,7 +48,8 @@ test.each(['d9c5e007', previousCommit])(
     let before: TenantDocument;
     let backups: Backup[];
     try {
-      await released('create', 'acme', '--wait');
+      // Earlier releases lack the option, and create no users.
+      await released('create', 'acme', '--wait', ...(commit === previousCommit ? ['--auth', 'off'] : []));
       for (const line of setUp) await released('etcdctl', 'acme', '--', ...line.split(' '));
       await released('backup create', 'acme', '--wait');
       before = JSON.parse(await released('get', 'acme', '--json'));

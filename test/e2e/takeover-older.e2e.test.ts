@@ -3,7 +3,7 @@ import type { TestCloud } from './support/cloud/cloud.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { type ReleasedDeployment, startRelease } from './support/scenarios/previous-release.ts';
 
-/** A deployment of release 0.6 takes the way through 0.7, as docs/guides/upgrade.md and the refusals say. */
+/** A deployment of release 0.7 takes the way through 0.8, as docs/guides/upgrade.md and the refusals say. */
 let previous: ReleasedDeployment;
 let cloud: TestCloud;
 let present: string;
@@ -22,20 +22,20 @@ async function expectRefused(reason: RegExp) {
 }
 
 beforeAll(async () => {
-  previous = await startRelease('d9c5e007', {});
+  previous = await startRelease('b5be1d11', {});
   cloud = previous.cloud;
   await cloud.create('acme', { members: 1 });
-  await nanny('etcdctl', 'acme', '--', 'put', 'hello', 'world');
+  expect(await previous.cli('etcdctl', 'acme', '--', 'put', 'hello', 'world')).toMatchObject({ code: 0 });
   present = await previous.synthesized('present');
 }, 600_000);
 afterEach(({ task }) => (task.result?.state === 'fail' ? printTimelines(cloud, ['acme']) : undefined));
 afterAll(() => previous?.dispose());
 
-test('a deploy over release 0.6 is refused, and changes no stack', async () => {
-  await expectRefused(/runs release 0\.6, .* Deploy release 0\.7 first/);
+test('a deploy over release 0.7 is refused, and changes no stack', async () => {
+  await expectRefused(/runs release 0\.7, .* Deploy release 0\.8 first/);
 }, 300_000);
 
-test('so is a deploy over release 0.7 while a member of 0.6 runs', async () => {
+test('so is a deploy over release 0.8 while a member of 0.7 runs', async () => {
   await deploy(await previous.synthesizedAsPrevious('between'));
   await expectRefused(/nothing was changed: acme\. Replace them with "nanny fleet patch --version 3\.6"/);
 }, 300_000);

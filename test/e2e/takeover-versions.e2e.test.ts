@@ -13,7 +13,7 @@ import {
 } from './support/scenarios/previous-release.ts';
 import { makeUsers, readWithEmptyRangeEnd } from './support/scenarios/tenant-users.ts';
 
-// Tenants of release 0.7 meet the present image, which has 3.6.16 and lacks 3.6.14.
+// Tenants of release 0.8 meet the present image, which has 3.6.16 and lacks 3.6.14.
 const specs = {
   running: { version: '3.6.14' },
   sleeper: { version: '3.6.16', members: 1 },
@@ -37,8 +37,11 @@ const expectKey = async (tenantId) =>
 beforeAll(async () => {
   previous = await startRelease(previousCommit, { etcdVersions: ['3.6.14', '3.6.16', '3.7.3'] });
   cloud = previous.cloud;
-  for (const [tenantId, spec] of Object.entries(specs)) {
-    await cloud.create(tenantId, spec);
+  for (const [tenantId, { version, ...spec }] of Object.entries(specs)) {
+    // All of these versions are unsafe, so a new tenant can have only the default one.
+    const created = await cloud.create(tenantId, spec);
+    if (created.spec.version !== version)
+      await cloud.ended(await operating(() => cloud, tenantId).change({ version }), 300_000);
     await nanny('etcdctl', tenantId, '--', 'put', 'hello', 'world');
   }
   for (const tenantId of ['sleeper', 'dropped']) await nanny('hibernate', tenantId, '--wait');

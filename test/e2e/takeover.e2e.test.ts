@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { release } from '../../contracts/release.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import type { UpdateHooks } from '../../local/cloudformation/own-stacks.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
@@ -15,7 +16,7 @@ import {
   startRelease,
 } from './support/scenarios/previous-release.ts';
 
-/** A running deployment of release 0.7 is updated stack by stack as by `cdk deploy --all`, and is rolled back. */
+/** A running deployment of release 0.8 is updated stack by stack as by `cdk deploy --all`, and is rolled back. */
 let cloud: TestCloud;
 let previous: ReleasedDeployment;
 /** A member that is never killed, so that a nanny of the previous release runs to the end. */
@@ -56,6 +57,34 @@ async function loseMember(when: string): Promise<() => Promise<void>> {
   };
 }
 
+/** Runs today's CLI. */
+async function nanny(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await cloud.cli(...args);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+const statedRelease = async () => JSON.parse(await nanny('versions', '--json')).release;
+
+/** A user, and the author of a change, as release 0.8 has stored them. */
+async function expectUserAndAuthor(): Promise<void> {
+  expect(await nanny('user list', 'acme')).toMatch(/^reader .*\/shared\//m);
+  expect(await nanny('history', 'acme', 'authored')).toMatch(/ put .* root\n/);
+}
+
+test("today's CLI works with the API of release 0.8, which states no release", async () => {
+  expect(await statedRelease()).toBeUndefined();
+  await nanny('user set', 'acme', 'reader', '--prefix', '/shared/', '--read-only');
+  await until(
+    'a change with its author',
+    async () => {
+      await nanny('etcdctl', 'acme', '--', 'put', 'authored', 'x');
+      return / put .* root\n/.test((await cloud.cli('history', 'acme', 'authored')).stdout);
+    },
+    { deadlineMs: 200_000, everyMs: 5_000 },
+  );
+  await expectUserAndAuthor();
+}, 400_000);
+
 test('the upgrade loses no write and no data, and members are replaced in every phase of it', async () => {
   const directory = await previous.synthesized('three');
   const [before, kept] = [await cloud.tenant('acme'), previous.lasting()];
@@ -91,6 +120,13 @@ test('backups and logs work afterwards, and no credentials of a nanny were refus
   expect(cloud.cloud.iam.book.denials().filter(({ action }) => action.startsWith('s3:'))).toEqual([]);
 });
 
+test('the API states its release, the users and authors are kept, and the CLI of release 0.8 works', async () => {
+  expect(await statedRelease()).toBe(release);
+  await expectUserAndAuthor();
+  for (const args of [['versions'], ['get', 'acme'], ['usage']])
+    expect(await previous.cli(...args)).toMatchObject({ code: 0 });
+});
+
 test('a fourth cell changes no other stack, and takes a tenant', async () => {
   const templates = () => new Map(cloud.cloud.stacks.own.templates().map((one) => [one.name, one.template]));
   const before = templates();
@@ -124,7 +160,7 @@ test('the fourth cell can be deleted only after its tenant', async () => {
   for (const part of ['alarms', 'functions']) await destroy(part);
 });
 
-test('the rollback loses no write, and release 0.7 repairs, backs up and restores with members of both releases', async () => {
+test('the rollback loses no write, and release 0.8 repairs, backs up and restores with members of both releases', async () => {
   const directory = await previous.synthesizedAsPrevious('rolled-back');
   const [before, kept] = [await cloud.tenant('acme'), previous.lasting()];
   const load = await startLoad(cloud, 'acme', { prefix: 'rollback/', perSecond: 30 });
