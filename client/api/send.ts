@@ -66,9 +66,8 @@ export async function send(
   } catch (cause) {
     return { kind: 'no-response', cause };
   }
-  const outcome = outcomeOf(response, text, accept);
-  const detail = outcome.kind === 'reply' ? whyTooOld(baseUrl, request, outcome.body) : undefined;
-  if (detail === undefined) return outcome;
+  const detail = whyTooOld(baseUrl, request, response);
+  if (detail === undefined) return outcomeOf(response, text, accept);
   const problem = JSON.stringify({ code: 'deployment-too-old', detail });
   return { kind: 'refusal', status: response.status, text: problem, headers: response.headers };
 }

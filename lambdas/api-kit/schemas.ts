@@ -63,6 +63,7 @@ export const fleetSchema = z.strictObject({
 });
 
 export const versionsSchema = z.strictObject({
+  release: z.string().optional().describe('The release of etcd-nanny, such as `0.9`. Release 0.8 omits it.'),
   default: z.string(),
   /** Newest first. */
   offered: z.array(

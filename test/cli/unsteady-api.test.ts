@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { previousRelease } from '../../contracts/release.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;
@@ -7,16 +8,26 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-test('a deployment that is too old is named once, instead of a failure on a missing field', async () => {
-  const { deprecation, losses, ...old } = (await world.api.send('GET', '/v1/tenants/acme')).body;
-  for (const [args, body] of [
-    [['get', 'acme'], old],
-    [['list'], { items: [old, old] }],
-  ]) {
-    world.hooks.before = () => Response.json(body);
-    const { code, err } = await world.run(args);
-    expect([code, err.match(/runs release 0\.5 or\s+earlier/g)?.length]).toEqual([1, 1]);
-  }
+const stating = (release?: string) => ({ headers: release ? { 'x-nanny-release': release } : {} });
+
+test.each([
+  [['get', 'acme'], 200, false],
+  [['get', 'acme'], 404, false],
+  [['pause', 'acme'], 200, true],
+  [['pause', 'acme'], 409, false],
+])('%j names a deployment that is too old once, after the status %i', async (args, status, isAccepted) => {
+  const method = args[0] === 'get' ? 'GET' : 'POST';
+  world.hooks.before = (sent) => (sent === method ? Response.json({}, { status, ...stating('0.1') }) : undefined);
+  const { code, err } = await world.run(args);
+  const text = err.replace(/\s+/g, ' ');
+  expect([code, text.match(/runs release 0\.1,/g)?.length]).toEqual([1, 1]);
+  expect(text.includes('has accepted the request')).toBe(isAccepted);
+});
+
+test.each([undefined, previousRelease, '0.100', 'unknown'])('an API that states the release %s is used', async (release) => {
+  const { body } = await world.api.send('GET', '/v1/tenants/acme');
+  world.hooks.before = (_method, url) => url === '/v1/tenants/acme' ? Response.json(body, stating(release)) : undefined;
+  expect(await world.run(['get', 'acme'])).toMatchObject({ code: 0 });
 });
 
 test.each([429, 503])('--wait outlasts answers with the status %i', async (status) => {

@@ -1,4 +1,6 @@
 import { Hono, type Context as HonoContext } from 'hono';
+import { releaseHeader } from '../../../contracts/api/release-header.ts';
+import { release } from '../../../contracts/release.ts';
 import {
   requireAllowedAddress,
   requireAuthority,
@@ -26,9 +28,10 @@ const honoPath = (path: string): string => path.replaceAll(/\{(\w+)\}/g, ':$1');
 /** The provisioning API. All state and all effects are in `deps`. */
 export function createApp(deps: AppDeps): Hono {
   const app = new Hono();
-  // Hono turns errors into responses before `next` returns, so refusals are logged too.
+  // Hono turns errors into responses before `next` returns, so this applies to refusals too.
   app.use(async (c, next) => {
     await next();
+    c.header(releaseHeader, release);
     deps.log.info('request', {
       requestId: requestIdOf(c.env),
       caller: nameOfCaller(c.env, deps.authority),

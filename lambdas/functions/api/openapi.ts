@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { connectionSchema } from '../../../contracts/api/connection/connection.ts';
+import { releaseHeader } from '../../../contracts/api/release-header.ts';
 import { ulidSchema } from '../../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
 import type { Endpoint } from '../../api-kit/endpoint.ts';
@@ -229,6 +230,13 @@ const securitySchemes = {
   },
 };
 
+const headers = {
+  Release: {
+    description: 'The release of etcd-nanny, such as `0.9`. Errors have it too, except for those of API Gateway.',
+    schema: { type: 'string' },
+  },
+};
+
 type JsonSchema = Record<string, unknown>;
 const reference = (id: string) => `#/components/schemas/${id}`;
 
@@ -306,7 +314,7 @@ function describe(endpoint: Endpoint) {
   };
   const succeeded = Object.entries(endpoint.answers).map(([status, { description, schema }]) => [
     status,
-    { description, content: { 'application/json': { schema: refTo(schema) } } },
+    { description, headers: { [releaseHeader]: { $ref: '#/components/headers/Release' } }, content: { 'application/json': { schema: refTo(schema) } } },
   ]);
   const refused = refusalsOf(endpoint).map((status) => [
     String(status),
@@ -373,6 +381,7 @@ export function openApiDocument() {
     paths,
     components: {
       securitySchemes,
+      headers,
       schemas: { ...components(bodies, 'input'), ...components(answers, 'output') },
     },
   };

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { release } from '../../../../contracts/release.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { noQuery, versionsSchema } from '../../../api-kit/schemas.ts';
 import { versionsDocument } from '../../../api-kit/versions.ts';
@@ -7,7 +8,7 @@ export const getVersions = endpoint({
   method: 'get',
   path: '/v1/versions',
   operationId: 'getVersions',
-  summary: 'List the etcd versions that this deployment offers',
+  summary: 'List the etcd versions that this deployment offers, and its release',
   params: z.strictObject({}),
   query: noQuery,
   answers: { 200: { description: 'Offered and refused versions', schema: versionsSchema } },
@@ -15,6 +16,6 @@ export const getVersions = endpoint({
   async handle(_input, { deps }) {
     const { versions, tenantDefaults = {} } = deps;
     const own = Object.keys(tenantDefaults).length > 0 && { tenantDefaults };
-    return { status: 200, body: { ...versionsDocument(versions), ...own } };
+    return { status: 200, body: { release, ...versionsDocument(versions), ...own } };
   },
 });
