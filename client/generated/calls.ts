@@ -2174,6 +2174,7 @@ export interface Schemas {
     holder?: string;
   };
   Versions: {
+    release?: string;
     default: string;
     offered: Array<{
       version: string;

@@ -73,7 +73,7 @@ async function expectUserAndAuthor(): Promise<void> {
 
 test("today's CLI works with the API of release 0.8, which states no release", async () => {
   expect(await statedRelease()).toBeUndefined();
-  await nanny('user set', 'acme', 'reader', '--prefix', '/shared/', '--read-only');
+  await nanny('user set', 'acme', 'reader', '--read-prefix', '/shared/');
   await until(
     'a change with its author',
     async () => {

@@ -261,7 +261,9 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   deletedTenantSchema: {
     file: 'lambdas/features/5-oversight/availability/deleted.ts',
-    versions: [{ hash: 'f59860bc5efe', since: 'deleted tenants stay in the reports of availability and usage' }],
+    versions: [
+      { hash: 'f59860bc5efe', since: 'deleted tenants stay in the reports of availability and usage' },
+    ],
   },
   cloudFileSchema: { file: files.cloudFileSchema, versions: [released('d0a0b650b487')] },
   clientRecordSchema: {

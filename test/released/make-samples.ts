@@ -60,7 +60,11 @@ const { Items: items } = await client.send(new ScanCommand({ TableName: tableNam
 
 const reader = emptyApiOver(world, { store }).app;
 const answers: Record<string, unknown> = {};
-for (const path of ['/v1/tenants/acme/users', '/v1/usage?month=2026-01', '/v1/usage?month=2026-01&tenants=deleted'])
+for (const path of [
+  '/v1/tenants/acme/users',
+  '/v1/usage?month=2026-01',
+  '/v1/usage?month=2026-01&tenants=deleted',
+])
   answers[path] = await (await reader.request(path, {}, signed())).json();
 const usersOrder = orderFor(await store.get('acme'));
 await cloud.stop();

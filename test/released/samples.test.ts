@@ -30,7 +30,9 @@ test('users keep their permissions and passwords, count as applied, and stay rem
   expect((await world.send('GET', path)).body).toMatchObject(answers[path]);
   const tenant = (await world.deps.store.get('acme'))!;
   expect(orderFor(tenant)).toMatchObject({ ...usersOrder, mode: 'check' });
-  expect(usersOrder.users).toContainEqual(expect.objectContaining({ name: 'app', passwordHash: expect.any(String) }));
+  expect(usersOrder.users).toContainEqual(
+    expect.objectContaining({ name: 'app', passwordHash: expect.any(String) }),
+  );
   expect(['former', 'app'].map((name) => isRemoved(tenant, name))).toEqual([true, false]);
 });
 

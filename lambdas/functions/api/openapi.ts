@@ -232,7 +232,8 @@ const securitySchemes = {
 
 const headers = {
   Release: {
-    description: 'The release of etcd-nanny, such as `0.9`. Errors have it too, except for those of API Gateway.',
+    description:
+      'The release of etcd-nanny, such as `0.9`. Errors have it too, except for those of API Gateway.',
     schema: { type: 'string' },
   },
 };
@@ -314,7 +315,11 @@ function describe(endpoint: Endpoint) {
   };
   const succeeded = Object.entries(endpoint.answers).map(([status, { description, schema }]) => [
     status,
-    { description, headers: { [releaseHeader]: { $ref: '#/components/headers/Release' } }, content: { 'application/json': { schema: refTo(schema) } } },
+    {
+      description,
+      headers: { [releaseHeader]: { $ref: '#/components/headers/Release' } },
+      content: { 'application/json': { schema: refTo(schema) } },
+    },
   ]);
   const refused = refusalsOf(endpoint).map((status) => [
     String(status),

@@ -24,7 +24,10 @@ type Deps = SweepDeps & FleetDeps;
  * The round that runs every minute in each cell. Its parts are independent, so a service that fails for now holds up
  * only the part that needs it. The next round tries again.
  */
-export async function sweepRound(deps: Omit<Deps, 'nannies'> & Pick<DuePatchDeps, 'registry'>, deadline: Date): Promise<void> {
+export async function sweepRound(
+  deps: Omit<Deps, 'nannies'> & Pick<DuePatchDeps, 'registry'>,
+  deadline: Date,
+): Promise<void> {
   const parts = [
     sweepDue,
     sweepCellHealth,

@@ -30,11 +30,7 @@ import { Signals } from '../observe/signals.ts';
 import { type StatusSeen, StatusSource } from '../observe/status.ts';
 import { enforcementOf, refusedBy } from '../pki/held-list.ts';
 import { fingerprintsIn, type Identity, type PkiStore, tlsOf } from '../pki/store.ts';
-import {
-  type EtcdCommand,
-  isSameCommand,
-  noInitialCheck,
-} from '../process/command.ts';
+import { type EtcdCommand, isSameCommand, noInitialCheck } from '../process/command.ts';
 import { findProgram } from '../process/programs.ts';
 import type { Readiness } from '../process/readiness.ts';
 import type { RunDirectory } from '../process/run-directory.ts';

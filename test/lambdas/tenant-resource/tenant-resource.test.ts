@@ -452,8 +452,7 @@ describe('renewal', () => {
     await world.create();
     const first = stored().certificate;
     world.beforeCall(async (call) => {
-      if (call === 'GET /v1/tenants/acme/credentials')
-        throw new ApiRefusal('forbidden', 'Forbidden');
+      if (call === 'GET /v1/tenants/acme/credentials') throw new ApiRefusal('forbidden', 'Forbidden');
     });
     await renew();
     expect([stored().certificate, world.calls.at(-1)]).toEqual([first, 'GET /v1/tenants/acme/credentials']);

@@ -74,7 +74,11 @@ export const mustWait = (due: DuePatches, newest: Rollout | undefined): boolean 
   newest?.state === 'running' || (newest?.stopped !== undefined && newest.stopped.at >= due.since);
 
 /** What is unsafe about the tenant, if a fleet patch can cure it. */
-export function whyUnsafe(tenant: TenantRecord, offered: readonly string[], unsafeReleases: readonly string[]): string | undefined {
+export function whyUnsafe(
+  tenant: TenantRecord,
+  offered: readonly string[],
+  unsafeReleases: readonly string[],
+): string | undefined {
   const voters = membersIn(tenant, 'voting');
   const versions = [tenant.spec.version, ...voters.flatMap((member) => versionOf(member) ?? [])];
   const version = versions.find((each) => isCurable(each, offered));

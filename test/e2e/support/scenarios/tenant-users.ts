@@ -17,7 +17,7 @@ export async function rootClient(cloud: TestCloud, tenantId: string): Promise<Et
 export async function makeUsers(cloud: TestCloud, tenantId: string): Promise<void> {
   const [ctl, etcd] = await Promise.all([etcdctl(cloud, tenantId), etcd3Client(cloud, tenantId)]);
   try {
-    // A tenant of an earlier release has no root.
+    // A tenant without authentication has no root.
     if ((await ctl.run('user', 'list')).split('\n').includes('root'))
       await etcd.user('root').setPassword('admin-3');
     else await etcd.user('root').create('admin-3');

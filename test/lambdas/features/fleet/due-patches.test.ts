@@ -113,7 +113,10 @@ describe('a running tenant', () => {
     await updateTenant(world, (await world.store.get('acme'))!, (tenant) =>
       withMembers(
         tenant,
-        membersIn(tenant, 'voting').map((member) => ({ ...member, seen: { ...member.seen!, release: nannyRelease } })),
+        membersIn(tenant, 'voting').map((member) => ({
+          ...member,
+          seen: { ...member.seen!, release: nannyRelease },
+        })),
       ),
     );
     await round(world, undefined, unsafeReleases);
