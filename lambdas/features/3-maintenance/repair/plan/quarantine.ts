@@ -5,7 +5,6 @@
 // still hashes and saves its data.
 
 import { restartLimitMs } from '../../../../../contracts/etcd/maintenance.ts';
-import type { NannyStatus } from '../../../../../contracts/wire/admin.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import { isServing, statusOf } from '../../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
@@ -15,14 +14,12 @@ import { membersIn } from '../../../../model/members.ts';
 import { disputeOf, isDisputed, isRejected, needsQuarantine } from '../../../../model/record/consistency.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { addRecords, removeRecords } from '../../../1-cluster/dns/plan/records.ts';
-import { isOutOfService, whyAvoided } from '../../../1-cluster/quorum/avoided.ts';
+import { whyAvoided } from '../../../1-cluster/quorum/avoided.ts';
 import type { QuorumView } from '../../../1-cluster/quorum/quorum-view.ts';
 import { ageOf } from './slow-leader.ts';
 
 /** An order that has had no effect is sent again after this time. Other repairs continue meanwhile. */
 const retryMs = 10_000;
-/** A nanny of release 0.7 has only an order that expires after an hour, so that order is renewed. */
-const renewMs = 5 * 60_000;
 /** How long after a verdict a quarantine waits for the member's removal. */
 const removalMs = 10_000;
 
@@ -41,20 +38,23 @@ export function enforceQuarantine(
   now: Date,
   view: QuorumView,
 ): Decision<RepairStep> | undefined {
-  const order = (isQuarantined: boolean, isDue: typeof mustClose) => {
+  const order = (isQuarantined: boolean) => {
     // A learner answers serializable reads.
     const members = membersIn(tenant, 'voting', 'learner').flatMap(({ name }) => {
       if (needsQuarantine(tenant, name) !== isQuarantined) return [];
+      // A quarantine ends only when the member's data is cleared, and not when a verdict against it is revoked.
+      if (!isQuarantined && isDisputed(tenant, name)) return [];
       // The survivor of a recovery reports the old incarnation until it starts the new one, and gets its order before that.
       const nanny = observation.nannies[name];
       const wasJustSent = ageOfOrder(tenant, name, isQuarantined, now) < retryMs;
-      return nanny?.reachable && !wasJustSent && isDue(tenant, nanny.status, now) ? name : [];
+      const isDue = nanny?.reachable && Boolean(nanny.status.quarantined) !== isQuarantined;
+      return isDue && !wasJustSent ? name : [];
     });
     return members.length > 0 ? step({ kind: 'set-quarantine', members, isQuarantined }) : undefined;
   };
-  const closing = isRemovalFirst(tenant, now, view) ? undefined : order(true, mustClose);
+  const closing = isRemovalFirst(tenant, now, view) ? undefined : order(true);
   const inDns = observation.names.filter((name) => name in tenant.members && needsQuarantine(tenant, name));
-  return closing ?? order(false, mustOpen) ?? removeRecords(tenant, observation, inDns);
+  return closing ?? order(false) ?? removeRecords(tenant, observation, inDns);
 }
 
 /**
@@ -67,24 +67,6 @@ function isRemovalFirst(tenant: TenantRecord, now: Date, view: QuorumView): bool
   return (
     isQuorumAtStake && tenant.paused === undefined && ageOf(disputeOf(tenant)?.decidedAt, now) < removalMs
   );
-}
-
-function mustClose(tenant: TenantRecord, status: NannyStatus, now: Date): boolean {
-  if (status.quarantined) return false;
-  // A nanny of release 0.7 drops its order while etcd is stopped.
-  const isStopped = status.etcd.state === 'stopped';
-  return (!status.outOfService && !isStopped) || ageOfOrder(tenant, status.memberName, true, now) >= renewMs;
-}
-
-/** A quarantine ends only when the member's data is cleared, and not when a verdict against it is revoked. */
-function mustOpen(tenant: TenantRecord, status: NannyStatus, now: Date): boolean {
-  const { memberName: name, quarantined, outOfService } = status;
-  if (isDisputed(tenant, name)) return false;
-  const last = lastOrderOf(tenant, name);
-  // A nanny of release 0.7 does not say why it is out of service.
-  const isOutForItsData =
-    (last?.isQuarantined || ageOf(last?.since, now) < renewMs) && !isOutOfService(tenant, name);
-  return quarantined === true || (outOfService === true && isOutForItsData);
 }
 
 /**
