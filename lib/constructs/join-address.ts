@@ -70,8 +70,8 @@ export class JoinAddress extends Construct {
 
   /**
    * The name of this API, and of no other, leads to the endpoint inside the VPC (AWS whitepaper "Building a Scalable and Secure Multi-VPC AWS
-   * Network Infrastructure", Centralized access to VPC private endpoints). In every VPC, members of earlier releases call
-   * this name for as long as they run.
+   * Network Infrastructure", Centralized access to VPC private endpoints). Members in an existing VPC call this name, and
+   * the output `JoinUrl` has it in every VPC.
    */
   private addName({ alias, vpcId }: JoinAddressProps): void {
     const name = this.hostOf(this.api.ref);
