@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
+import { withAddedFields } from '../../lambdas/adapters/earlier-formats/added-fields.ts';
 import { withCurrentLayout } from '../../lambdas/adapters/earlier-formats/layout.ts';
 import { runHistory } from '../simulation/history.ts';
 import { readRegression } from '../simulation/regressions.ts';
@@ -61,7 +62,7 @@ test('the records of an outage and of a dispute are the same in both layouts, an
   expect(records.some(({ health }) => health?.outage?.quietUntil)).toBe(true);
   const items = JSON.parse(JSON.stringify(records));
   expect(items.map((item) => withCurrentLayout(inReleasedLayout(item)))).toEqual(items);
-  // The reader of 0.8 ignores unknown fields, and refuses unknown values.
+  // The reader of 0.8 fills in the same required fields. It ignores unknown fields, and refuses unknown values.
   const schema = recordSchemaOf(fixture('schemas-0.8').tenantRecordSchema);
-  expect(items.flatMap((item) => parseKnown(schema, item).error?.issues ?? [])).toEqual([]);
+  expect(items.flatMap((item) => parseKnown(schema, withAddedFields(item)).error?.issues ?? [])).toEqual([]);
 });
