@@ -63,6 +63,7 @@ export const allFeatures = Object.keys(mainJobs).sort();
 const featuresByPath: Readonly<Record<string, readonly string[]>> = {
   'lambdas/': ['control-plane'],
   'lambdas/adapters/': ['engine'],
+  'lambdas/adapters/pki/': ['certificates'],
   'lambdas/api-kit/': ['api'],
   'lambdas/functions/alarms/': ['monitoring'],
   'lambdas/functions/copy/': ['rebuild'],
@@ -94,6 +95,9 @@ const featuresByPath: Readonly<Record<string, readonly string[]>> = {
 
   'contracts/': ['control-plane'],
   'contracts/api/': ['cli'],
+  'contracts/api/backups/': ['backup'],
+  'contracts/api/cost/': ['usage'],
+  'contracts/api/pki/': ['certificates'],
   'contracts/bolt/': ['restore'],
   'contracts/delta/': ['backup'],
   'contracts/etcd/': ['nanny', 'versions'],
