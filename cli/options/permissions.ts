@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import { prefixProblem } from '../../contracts/api/requests/new-values.ts';
 import type { Permissions } from '../../contracts/spec/users.ts';
 
 export interface PermissionOptions {
@@ -9,10 +10,8 @@ export interface PermissionOptions {
 /** An empty prefix would mean all keys, and is usually a shell variable that is not set. */
 export function prefixes(text: string, before: string[] = []): string[] {
   if (text === '') throw new InvalidArgumentError('It is empty. For all keys, omit the option.');
-  if (text.endsWith('*'))
-    throw new InvalidArgumentError(
-      'A prefix has no wildcard: it covers every key that begins with it. Omit the "*".',
-    );
+  const problem = prefixProblem(text);
+  if (problem !== undefined) throw new InvalidArgumentError(`It ${problem}.`);
   return [...before, text];
 }
 

@@ -3,7 +3,7 @@ import { readFields } from '../../contracts/api/values/fields.ts';
 import { isWord } from '../../contracts/api/values/spec-values.ts';
 import { defaultOf, type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';
 import { type AnyField, type Change, type Flag, type Form, units } from '../../contracts/spec/spec-field.ts';
-import { specLabels } from './labels.ts';
+import { label } from './labels.ts';
 import {
   autoCompaction,
   ceiling,
@@ -44,7 +44,7 @@ const parsers: Readonly<Record<Exclude<Form, 'yes' | 'text'>, Parser>> = {
   sizes: sizeRange,
   names: dnsNames,
   files: fileNames,
-  labels: specLabels,
+  labels: label,
 };
 
 interface SpecOption {

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { describeDuration, readDuration } from '../../contracts/api/values/durations.ts';
+import { describeDuration, readDuration, readWhole } from '../../contracts/api/values/durations.ts';
 import { readSize, type SizeUnit } from '../../contracts/api/values/sizes.ts';
 import {
   isWord,
@@ -27,7 +27,7 @@ export interface ExplainingParser<T> {
   readonly explain: (text: string, value: T) => string | undefined;
 }
 
-const parserOf =
+export const parserOf =
   <T>(read: (text: string) => T) =>
   (text: string): T => {
     try {
@@ -75,21 +75,23 @@ export const timeout = explainingParser(
   plainDuration,
 );
 
-/** Rounds to whole minutes or hours. If that changes the value, the user is told. */
-const rounded = (unit: number): ExplainingParser<number> =>
-  Object.assign((text: string) => Math.round(duration(text) / unit), {
-    explain: (text: string, value: number) =>
-      duration(text) === value * unit ? duration.explain(text, value * unit) : describeDuration(value * unit),
-  });
-export const minutes = rounded(60);
-export const hours = rounded(3_600);
+export const minutes = explainingParser(
+  (text) => readWhole(text, 'Minutes'),
+  (value) => describeDuration(value * 60),
+  plainDuration,
+);
+export const hours = explainingParser(
+  (text) => readWhole(text, 'Hours'),
+  (value) => describeDuration(value * 3_600),
+  plainDuration,
+);
 export const gibibytes = size('GiB');
 export const mebibytes = size('MiB');
 export const kibibytes = size('KiB');
 
 export const ceiling = explainingParser(
   readCeiling,
-  (value) => `${value} MiB`,
+  (value) => (value === 0 ? 'off' : `${value} MiB`),
   new RegExp(`^off$|${plainSize.source}`),
 );
 export const autoCompaction = parserOf(readCompaction);

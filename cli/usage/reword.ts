@@ -19,7 +19,7 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   bucket: ['from'],
   id: ['loss'],
   seconds: ['keep'],
-  labelChanges: ['changes'],
+  labelChanges: ['changes', 'label'],
 };
 
 /** Refusals of the API that name no field, by their subject or else their code, and the options that they are about. */

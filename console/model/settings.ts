@@ -1,8 +1,9 @@
+import { readFields } from '../../contracts/api/values/fields.ts';
 import type { FieldName } from '../../contracts/spec/spec.ts';
 import { type Dialog, units } from '../../contracts/spec/spec-field.ts';
 import type { Field } from './fields.ts';
 import generated from './generated/settings.json' with { type: 'json' };
-import { forms, labelTexts } from './setting-forms.ts';
+import { forms } from './setting-forms.ts';
 import type { TenantDocument } from './types.ts';
 
 type Spec = TenantDocument['spec'];
@@ -35,10 +36,19 @@ export function textOf({ field, part, form, none = '' }: Setting, spec: Spec): s
   return value === undefined ? none : forms[form].write(value as never);
 }
 
+/** Reads the text as the API would. Unclear text stays as it is. */
+function read({ field, part }: Setting, text: string): { value: unknown; problem?: string } {
+  const { readings, problems } = readFields({ [part ?? field]: text });
+  return {
+    value: readings[0] ? readings[0].value : text,
+    ...(problems[0] && { problem: `It ${problems[0].message}.` }),
+  };
+}
+
 export const fieldsOf = (shown: readonly Setting[], spec: Spec): Field[] =>
   shown.map((setting) => {
     const { name, label, hint, form, options, none } = setting;
-    const [text, { check }] = [textOf(setting, spec), forms[form]];
+    const text = textOf(setting, spec);
     return {
       name,
       label,
@@ -46,15 +56,16 @@ export const fieldsOf = (shown: readonly Setting[], spec: Spec): Field[] =>
       ...(options && { options }),
       ...(hint && { hint }),
       ...(name === 'size' && { members: spec.members }),
-      ...(check && { check }),
+      check: (typed) => (typed === '' ? undefined : read(setting, typed).problem),
       ...(none === undefined ? { isRequired: true } : { placeholder: none }),
       value: text === none ? '' : text,
     };
   });
 
-function wordsOf({ flag, form }: Setting, text: string): string[] {
+function wordsOf({ flag, form }: Setting, text: string, value: unknown): string[] {
   if (form === 'yes') return [text === 'true' ? flag : flag.replace('--', '--no-')];
-  if (form === 'labels') return labelTexts(text).flatMap((label) => [flag, label]);
+  // The form replaces all labels, and the option alone would add to them.
+  if (form === 'labels' && value !== null) return [flag, 'none', flag, text];
   return [flag, `${text}${units[form] ?? ''}`];
 }
 
@@ -63,12 +74,12 @@ export function settingsOf(shown: readonly Setting[], values: Readonly<Record<st
   const spec: Record<string, unknown> = {};
   const words: string[] = [];
   for (const setting of shown) {
-    const { name, field, part, form, none } = setting;
+    const { name, field, part, none } = setting;
     const text = values[name] === '' ? none : values[name];
     if (text === undefined) continue;
-    const value = text === none ? null : forms[form].read(text);
+    const { value } = read(setting, text);
     spec[field] = part === undefined ? value : { ...(spec[field] as object | undefined), [part]: value };
-    words.push(...wordsOf(setting, text));
+    words.push(...wordsOf(setting, text, value));
   }
   return { spec, words };
 }

@@ -2,6 +2,7 @@
 
 import { routes } from '../../client/api/generated/routes.ts';
 import { cutOffNotices } from '../../client/text/cut-off.ts';
+import { permissionProblems } from '../../contracts/api/requests/new-values.ts';
 import { meaningOfPermissions, type Permissions } from '../../contracts/spec/users.ts';
 import type { Action, Plan, Values } from './actions.ts';
 import type { Field } from './fields.ts';
@@ -15,22 +16,20 @@ const prefixPattern = /("(?:[^"\\\p{Cc}]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*")(?![
 const readPrefixes = (text = ''): string[] =>
   [...text.matchAll(prefixPattern)].map(([word, quoted]) => (quoted ? JSON.parse(quoted) : word));
 
-const permissionFields = ({ read, write }: Permissions): Field[] => [
+function prefixesField(name: keyof Permissions, label: string, held: Permissions): Field {
+  const check = (text: string) => {
+    const [problem] = permissionProblems('', { [name]: readPrefixes(text) }, held);
+    return problem && `A prefix ${problem.message}.`;
+  };
+  return { name, label, kind: 'text', value: writePrefixes(held[name]), check, isAlwaysSent: true };
+}
+
+const permissionFields = (held: Permissions): Field[] => [
   {
-    name: 'write',
-    label: 'Prefixes to read and write',
-    kind: 'text',
-    value: writePrefixes(write),
+    ...prefixesField('write', 'Prefixes to read and write', held),
     hint: 'For example /app/, /locks/. Enter "" for all keys. Quote a prefix that has a space or a comma.',
-    isAlwaysSent: true,
   },
-  {
-    name: 'read',
-    label: 'Prefixes to read only',
-    kind: 'text',
-    value: writePrefixes(read),
-    isAlwaysSent: true,
-  },
+  prefixesField('read', 'Prefixes to read only', held),
 ];
 
 const permissionsIn = (values: Values) =>
@@ -57,13 +56,10 @@ function planUser(tenantId: string, user: string, values: Values): Plan {
   };
 }
 
-function permissionsNotice(values: Values): string | null {
-  const prefixes = Object.values(permissionsIn(values)).flat();
-  if (prefixes.length === 0) return 'Without a prefix, the user can use no keys.';
-  return prefixes.some((prefix) => prefix.endsWith('*'))
-    ? 'A prefix has no wildcard: it covers every key that begins with it. Omit the "*".'
+const permissionsNotice = (values: Values): string | null =>
+  Object.values(permissionsIn(values)).flat().length === 0
+    ? 'Without a prefix, the user can use no keys.'
     : null;
-}
 
 const common = { request: 'update', staysOnTab: true } as const;
 

@@ -266,13 +266,13 @@ export const policyFields = {
     defaultText: 'none',
     change: 'update',
     about:
-      'Up to 45 labels, such as `{"team": "payments"}`, which also become [cost allocation tags](cost.md#cost-by-team). A change replaces all labels; `nanny label` changes individual ones.',
+      'Up to 45 labels, such as `{"team": "payments"}`, which also become [cost allocation tags](cost.md#cost-by-team). A declaration replaces all labels; `nanny label` and `nanny update` change individual ones.',
     flags: [
       {
         flag: '--label <key=value>',
         form: 'labels',
         none: 'none',
-        help: 'label and cost allocation tag, such as team=payments; repeatable; replaces all existing labels; none removes them',
+        help: 'label and cost allocation tag, such as team=payments; repeatable; none removes all labels',
         label: 'Labels',
         hint: 'For example "team=payments, tier=gold", or none. This list replaces all current labels.',
       },

@@ -1,15 +1,13 @@
 import { Annotations, type Duration, RemovalPolicy, Token } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
-import { clientCaProblems } from '../../contracts/api/pki/client-cas.ts';
-import { contradictions } from '../../contracts/api/requests/contradictions.ts';
 import { problemsOf } from '../../contracts/api/requests/issues.ts';
-import { crossProblems } from '../../contracts/api/requests/spec-input.ts';
+import { newSpecProblems, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
 import { newNameProblem } from '../../contracts/api/requests/tenant-name.ts';
 import { readFields } from '../../contracts/api/values/fields.ts';
-import { deprecationOf, deprecationText, knownVersion } from '../../contracts/etcd/versions.ts';
+import { deprecationOf, deprecationText } from '../../contracts/etcd/versions.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
-import { defaultOf, type FieldName, fieldsOfSpec, type TenantSpec } from '../../contracts/spec/spec.ts';
+import { fieldsOfSpec } from '../../contracts/spec/spec.ts';
 import { clientUserSchema } from '../../contracts/spec/users.ts';
 import type { EtcdTenantInput, EtcdTenantProps } from './etcd-tenant-input.ts';
 import { privateApiProblems } from './etcd-tenant-network.ts';
@@ -27,15 +25,6 @@ const removalPolicies = [RemovalPolicy.SNAPSHOT, RemovalPolicy.DESTROY, RemovalP
  */
 const propsSchema = z.strictObject({
   ...Object.fromEntries(fieldsOfSpec.map(([name, { schema, input = schema }]) => [name, input.optional()])),
-  version: z
-    .string()
-    .regex(/^\d+\.\d+(\.\d+)?$/, 'must be a version such as "3.6.18" or a minor such as "3.6"')
-    .superRefine((version, context) => {
-      const known = knownVersion(version);
-      if (known?.state === 'refused')
-        context.addIssue({ code: 'custom', message: `is refused: ${known.reason}` });
-    })
-    .optional(),
   tenantName: tenantIdSchema.optional(),
   user: clientUserSchema.optional(),
   commonName: z.boolean().optional(),
@@ -90,7 +79,7 @@ export function readTenantProps(construct: Construct, id: string, given: EtcdTen
     );
   const nameProblem = typeof tenantName === 'string' ? newNameProblem(tenantName) : undefined;
   if (nameProblem !== undefined) problems.push(`tenantName "${tenantName}" ${nameProblem}`);
-  if (problems.length === 0) problems.push(...crossFieldProblems(props), ...durationProblems(props));
+  if (problems.length === 0) problems.push(...specProblems(props as SpecInput), ...durationProblems(props));
   if (problems.length > 0)
     throw new Error(
       `EtcdTenant ${construct.node.path}:\n${problems.map((problem) => `  - ${problem}`).join('\n')}`,
@@ -116,20 +105,9 @@ export function readTenantProps(construct: Construct, id: string, given: EtcdTen
   };
 }
 
-/** Rules over more than one field, as the API has them for a new tenant. */
-function crossFieldProblems(props: EtcdTenantProps): string[] {
-  const of = (name: FieldName) => props[name] ?? defaultOf(name, props);
-  const spec = {
-    volume: of('volume'),
-    storageGiB: of('storageGiB'),
-    quotaMiB: of('quotaMiB'),
-  } as TenantSpec;
-  return [
-    ...crossProblems(spec),
-    ...contradictions(props as Parameters<typeof contradictions>[0]),
-    ...clientCaProblems(props.clientCas),
-  ].map(({ field, message }) => `${field.replace('spec.', '')} ${message}`);
-}
+/** The tenant is not known at synth, so the rules for a new one apply. */
+const specProblems = (spec: SpecInput): string[] =>
+  newSpecProblems(spec).map(({ field, message }) => `${field.replace('spec.', '')} ${message}`);
 
 function durationProblems({ credentialsLife, timeout }: EtcdTenantProps): string[] {
   const days = credentialsLife?.toDays({ integral: false }) ?? 90;

@@ -67,12 +67,22 @@ ${Object.entries(sections)
 ## Values as text
 
 Files, the API, the typed client and the construct also accept a value as it is [written on the command line](cli.md#input-formats).
-Words such as a size can have any letter case, and numbers can be in quotes. Answers always have the plain form. Terraform has its own [typed arguments](terraform.md).
+Words such as a size can have any letter case, and numbers can be in quotes. \`false\` and \`no\` mean \`off\`, and \`true\` and \`yes\` mean \`on\`. Answers always have the plain form. Terraform has its own [typed arguments](terraform.md).
 
 ${table(
   ['Field', 'Examples'],
   spellings.map(([name, ...texts]) => [name, texts.map(code).join(', ')]),
 )}
+
+## Refused values
+
+These values are nearly always a mistake, so they are refused:
+
+- A user's prefix with a wildcard, such as \`/app/*\` or \`/app/*/config\`. A prefix covers every key that begins with it.
+- A prefix that begins with a typographic quotation mark.
+- A prefix, or a key or value in a map of labels, that begins or ends with white space. In labels that are written as text, such spaces are ignored.
+
+A tenant that already has such a value keeps it, and a request may repeat it. The construct cannot see the tenant, so it always refuses the value.
 
 ## Automatic changes
 

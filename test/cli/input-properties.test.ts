@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { yamlValues } from '../../cli/apply/yaml-values.ts';
 import { blocksIn, toPem } from '../../cli/credentials/pem.ts';
-import { specLabels } from '../../cli/options/labels.ts';
+import { label } from '../../cli/options/labels.ts';
 import { CliError } from '../../cli/system/errors.ts';
 import { InputTooLarge, readInput } from '../../cli/system/read-input.ts';
 import { decodeText } from '../../cli/system/text-file.ts';
@@ -149,7 +149,7 @@ test('labels mean the same as a map, as text and as an option, at every length',
       const text = Object.entries(map)
         .map((pair) => pair.join('='))
         .join(comma);
-      expect([readFields({ labels: text }).value, specLabels(text)]).toEqual([{ labels: map }, map]);
+      expect([readFields({ labels: text }).value, label(text)]).toEqual([{ labels: map }, map]);
     }),
   );
 });

@@ -13,12 +13,23 @@ const listed = async (...args: string[]) =>
     ({ tenantId }: { tenantId: string }) => tenantId,
   );
 
-test('create --label adds labels; update --label replaces or removes all of them', async () => {
+test('update --label adds to the labels, and none removes the earlier ones', async () => {
   await world.run(['create', 'acme', '--label', 'team=payments', '--label', 'note=a=b']);
   expect(await labelsOf('acme')).toEqual({ team: 'payments', note: 'a=b' });
   expect((await world.run(['get', 'acme'])).out).toMatch(/^Labels {6}team=payments, note=a=b$/m);
-  await world.run(['update', 'acme', '--label', 'team=search']);
-  expect(await labelsOf('acme')).toEqual({ team: 'search' });
+  await world.run([
+    'update',
+    'acme',
+    '--label',
+    'team=search',
+    '--label',
+    'tier=gold',
+    '--recovery',
+    'approve',
+  ]);
+  expect(await labelsOf('acme')).toEqual({ team: 'search', note: 'a=b', tier: 'gold' });
+  await world.run(['update', 'acme', '--label', 'none', '--label', 'a=1', '--label', 'b=2']);
+  expect(await labelsOf('acme')).toEqual({ a: '1', b: '2' });
   await world.run(['update', 'acme', '--label', 'none']);
   expect(await labelsOf('acme')).toBeUndefined();
 });
@@ -87,12 +98,10 @@ test.each([
   expect(await labelsOf('acme')).toBeUndefined();
 });
 
-test('update --label names the labels that it removes', async () => {
-  await world.run(['create', 'acme', '--label', 'team=a b', '--label', 'tier=gold']);
-  expect((await world.run(['update', 'acme', '--label', 'tier=silver'])).err).toBe(
-    "Warning: --label replaces all labels, so 1 label was removed. To add back: nanny label acme 'team=a b'",
-  );
-  expect((await world.run(['update', 'acme', '--label', 'tier=gold'])).err).toBe('');
+test('update --label names an invalid label as it was typed', async () => {
+  await world.run(['create', 'acme']);
+  const { err } = await world.run(['update', 'acme', '--label', 'a=b', '--label', 'aws:c=d']);
+  expect(err).toMatch(/^--label aws:c=d: /);
 });
 
 test('decomposed accents in a label are the same as composed ones', async () => {

@@ -26,11 +26,10 @@ test('saving an unchanged user keeps every prefix, whatever its characters', () 
   expect(plan('acme', values).call.body).toEqual({ users: { app: permissions } });
 });
 
-test('the dialogs warn of an open tenant, a replaced user, a wildcard and a removal', () => {
+test('the dialogs warn of an open tenant, a replaced user and a removal', () => {
   const { notice } = actionNamed('auth');
   expect(notice!({ auth: 'off' }, tenant)).toContain('administer the cluster');
   expect(notice!({}, tenant)).toBeNull();
   expect(addUser.notice!({ user: 'app', write: '/a/' }, tenant)).toContain('will be replaced');
-  expect(addUser.notice!({ user: 'new', write: '/a/*' }, tenant)).toContain('no wildcard');
   expect(removeUser('app').notice!({}, tenant)).toMatch(/lose all keys: app\.$/);
 });

@@ -181,7 +181,7 @@ test('an emptied field clears its value or is refused, and errors name the input
   await button('Edit labels').click();
   expect(await labels.inputValue()).toBe('');
   await labels.fill('none, team=a');
-  await dialog.getByText('Write "none" as key=value').waitFor();
+  await dialog.getByText('It must be a key and a value').waitFor();
   expect(await button('Save').isDisabled()).toBe(true);
   await labels.fill('team=a<b');
   await button('Save').click();

@@ -1,13 +1,13 @@
 import type { TenantDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import { changedFields, type SpecInput } from '../../../contracts/api/requests/spec-input.ts';
-import { shellWord } from '../../../contracts/api/shell-word.ts';
+import type { Labels } from '../../../contracts/spec/labels.ts';
 import { sequentialRequests } from '../../apply/plan.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
+import { addsLabels } from '../../options/labels.ts';
 import { specOf, withSpecOptions } from '../../options/spec-options.ts';
 import { type Changed, follow, type PaceOptions, progressLine, withPace } from '../../options/waiting.ts';
-import { plural } from '../../output/format.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
@@ -16,7 +16,10 @@ import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
 
-type UpdateOptions = PaceOptions & ConfirmOptions & { readonly deletionProtection?: boolean };
+interface UpdateOptions extends PaceOptions, ConfirmOptions {
+  readonly deletionProtection?: boolean;
+  readonly label?: Labels | 'none';
+}
 
 const describeProtection = (tenantId: string, isOn: boolean): string =>
   `Deletion protection is ${isOn ? 'on' : 'off'}: "${tenantId}" ${isOn ? 'cannot' : 'can'} be deleted now.`;
@@ -40,7 +43,7 @@ export function defineUpdate(define: Define): void {
           'after',
           notes(
             'The options of "nanny scale" and "nanny resize", and --version, start an operation. All others take effect immediately. To combine --version with a scale or resize, add --wait: the version changes last.',
-            '--label replaces ALL labels of the tenant. To add or remove individual labels, use "nanny label".',
+            '--label keeps the other labels of the tenant, unless "--label none" comes first. To remove individual labels, use "nanny label".',
           ),
         ),
     async (context, options, tenantId) => {
@@ -64,7 +67,7 @@ export function defineUpdate(define: Define): void {
       let changed: Changed | undefined;
       for (const request of requests) {
         const { answer, line } = await send(context, tenantId, request, options);
-        warnOfEffects(context, request, before, answer.tenant);
+        if ('version' in request) warnOfDeprecated(context, [answer.tenant.spec.version]);
         lines.push(line);
         changed = answer;
       }
@@ -106,10 +109,12 @@ async function send(
   context: CommandContext,
   tenantId: string,
   spec: SpecInput,
-  options: PaceOptions,
+  options: UpdateOptions,
 ): Promise<{ answer: Changed; line: string }> {
   const api = await context.api();
-  const body = { spec, ...(options.fast && { fast: true }) };
+  const { labels, ...others } = spec;
+  const change = labels && addsLabels(options.label) ? { spec: others, labelChanges: labels } : { spec };
+  const body = { ...change, ...(options.fast && { fast: true }) };
   const { status, body: answer } = await api.exchange(routes.patchTenant({ tenantId, body }));
   const { endedAt, message } = answer.operation;
   if (endedAt !== undefined)
@@ -125,19 +130,4 @@ async function send(
     ? `Tenant "${tenantId}": ${message}.`
     : `The ${operation.kind} of "${tenantId}" has succeeded.`;
   return { answer: { tenant, operation }, line };
-}
-
-function warnOfEffects(
-  context: CommandContext,
-  request: SpecInput,
-  before: TenantDocument | undefined,
-  { tenantId, spec: { version, labels: kept = {} } }: TenantDocument,
-): void {
-  if ('version' in request) warnOfDeprecated(context, [version]);
-  const dropped = Object.entries(before?.spec.labels ?? {}).filter(([key]) => !Object.hasOwn(kept, key));
-  if (!('labels' in request) || dropped.length === 0) return;
-  const labels = dropped.map((label) => shellWord(label.join('='))).join(' ');
-  context.progress(
-    `Warning: --label replaces all labels, so ${plural(dropped.length, 'label')} ${dropped.length === 1 ? 'was' : 'were'} removed. To add back: nanny label ${tenantId} ${labels}`,
-  );
 }

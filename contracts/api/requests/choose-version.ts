@@ -57,6 +57,13 @@ const stepsToAdd = (version: string, typed = version): string =>
 export const howToAdd = (catalog: VersionCatalog, version: string): string | undefined =>
   isAccepted(catalog, version, etcdVersions) ? undefined : stepsToAdd(version);
 
+/** Why no deployment accepts this version. */
+export function versionProblem(wanted: string, known: EtcdVersions = etcdVersions): string | undefined {
+  if (!/^\d+\.\d+(\.\d+)?$/.test(wanted)) return 'must be a version such as 3.6.18 or a minor such as 3.6';
+  const entry = knownVersion(wanted, known);
+  return entry?.state === 'refused' ? `etcd ${wanted} is refused: ${entry.reason}` : undefined;
+}
+
 /** Exact version, or a minor (`3.6`), whose newest offered patch is taken. */
 export function chooseVersion(
   catalog: VersionCatalog,
@@ -71,16 +78,11 @@ export function chooseVersion(
       ? { ok: false, message: `no version of etcd ${wanted} is offered here; ${offered}` }
       : { ok: true, version };
   }
-  if (!/^\d+\.\d+\.\d+$/.test(wanted)) {
-    return { ok: false, message: `must be a version such as 3.6.18 or a minor such as 3.6; ${offered}` };
-  }
   if (isAccepted(catalog, wanted, known)) return { ok: true, version: wanted };
-  const entry = knownVersion(wanted, known);
   const why =
-    entry?.state === 'refused'
-      ? `etcd ${wanted} is refused: ${entry.reason}`
-      : entry === undefined
-        ? `etcd ${wanted} is not a version this project knows`
-        : `etcd ${wanted} is not included in this deployment`;
+    versionProblem(wanted, known) ??
+    (knownVersion(wanted, known) === undefined
+      ? `etcd ${wanted} is not a version this project knows`
+      : `etcd ${wanted} is not included in this deployment`);
   return { ok: false, message: `${why}; ${offered}` };
 }

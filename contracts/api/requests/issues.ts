@@ -1,5 +1,6 @@
 import type * as z from 'zod';
-import type { FieldProblem } from '../../lib/errors.ts';
+import { type FieldProblem, InvalidRequestError } from '../../lib/errors.ts';
+import { firstProblems } from './limits.ts';
 
 const article = (noun: string): string => (/^[aeiou]/.test(noun) ? `an ${noun}` : `a ${noun}`);
 const nouns: Readonly<Record<string, string>> = { int: 'whole number', record: 'object' };
@@ -46,4 +47,14 @@ export function problemsOf(error: z.ZodError, prefix = ''): FieldProblem[] {
       message: 'is not a known field: check its spelling or leave it out',
     }));
   });
+}
+
+/** @throws InvalidRequestError if there are any */
+export function refuseProblems(problems: readonly FieldProblem[]): void {
+  if (problems.length === 0) return;
+  const count = problems.length === 1 ? 'a problem' : `${problems.length} problems`;
+  const first = firstProblems(problems);
+  const all = first.map(({ field, message }) => (field === '' ? message : `${field} ${message}`));
+  const among = first.length < problems.length ? ', among them' : '';
+  throw new InvalidRequestError(`The request has ${count}${among}: ${all.join('; ')}.`, first);
 }

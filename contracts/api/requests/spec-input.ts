@@ -7,9 +7,10 @@ import { accessFields } from '../../spec/access-fields.ts';
 import { defaultOf, type FieldName, fieldsOfSpec, specFields, type TenantSpec } from '../../spec/spec.ts';
 import type { AnyField } from '../../spec/spec-field.ts';
 import { clientCaProblems } from '../pki/client-cas.ts';
-import { chooseVersion, type VersionCatalog } from './choose-version.ts';
+import { chooseVersion, type VersionCatalog, versionProblem } from './choose-version.ts';
 import { contradictions } from './contradictions.ts';
 import { problemsOf } from './issues.ts';
+import { newValueProblems } from './new-values.ts';
 
 type Sent<F> = F extends { readonly input: infer I extends z.ZodType }
   ? I
@@ -144,6 +145,18 @@ export function readSpec(raw: unknown, catalog: VersionCatalog, defaults: SpecIn
   if (crossable && isComplete) problems.push(...crossProblems(spec));
   problems.push(...contradictions(input), ...clientCaProblems(input.clientCas));
   return { input, resolved, spec, problems };
+}
+
+/** What every deployment would refuse in these valid fields of a new tenant. */
+export function newSpecProblems(input: SpecInput): FieldProblem[] {
+  const message = input.version === undefined ? undefined : versionProblem(input.version);
+  return [
+    ...(message === undefined ? [] : [{ field: 'spec.version', message }]),
+    ...crossProblems(resolve(input, input.version ?? '')),
+    ...contradictions(input),
+    ...clientCaProblems(input.clientCas),
+    ...newValueProblems(input),
+  ];
 }
 
 /** @throws InvalidRequestError if individually valid fields conflict */

@@ -37,6 +37,17 @@ export function readDuration(text: string): number {
   return total;
 }
 
+const secondsOf = { Seconds: 1, Minutes: 60, Hours: 3_600, Days: 86_400 } as const;
+export type TimeUnit = keyof typeof secondsOf;
+
+/** A duration as a whole number of this unit. @throws UnclearText */
+export function readWhole(text: string, unit: TimeUnit): number {
+  const amount = readDuration(text) / secondsOf[unit];
+  if (Number.isInteger(amount)) return amount;
+  const name = unit.toLowerCase();
+  throw new UnclearText(`is ${Number(amount.toPrecision(4))} ${name}, and must be a whole number of ${name}`);
+}
+
 function refuseUnclear(text: string): void {
   if (/^\d+$/.test(text))
     throw new UnclearText(`has no unit: write ${text}s for seconds or ${text}m for minutes`);

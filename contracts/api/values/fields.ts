@@ -1,4 +1,4 @@
-import { readDuration } from './durations.ts';
+import { readWhole, type TimeUnit } from './durations.ts';
 import { readSize, type SizeUnit } from './sizes.ts';
 import {
   isWord,
@@ -21,8 +21,6 @@ export interface ReadFields {
   readonly readings: readonly { readonly field: string; readonly text: string; readonly value: unknown }[];
 }
 
-const seconds = { Seconds: 1, Minutes: 60, Hours: 3_600, Days: 86_400 } as const;
-
 type Reader = (text: string) => unknown;
 
 /** @param word the text that clears the field */
@@ -31,10 +29,7 @@ const clearedBy =
   (text) =>
     isWord(text, word) ? null : read(text);
 
-function readSwitch(text: string): string {
-  if (['on', 'true', 'yes'].some((word) => isWord(text, word))) return 'on';
-  return ['off', 'false', 'no'].some((word) => isWord(text, word)) ? 'off' : text;
-}
+const readSwitch = (text: string): string => ['on', 'off'].find((word) => isWord(text, word)) ?? text;
 
 /** The fields that take the text of their command-line option. */
 const readers = new Map<string, Reader>([
@@ -50,6 +45,9 @@ const readers = new Map<string, Reader>([
   // A restore point.
   ['to', (text) => (isWord(text, 'latest') ? 'newest' : text)],
 ]);
+
+/** The fields that take "on" or "off". */
+const switches = ['auth', 'autoCompaction', 'autoscale', 'autoQuotaMiB'];
 
 /** Anything but one word stays as it is, such as a token of the CDK. */
 const inLowerCase = (text: string): string =>
@@ -96,7 +94,7 @@ export function readFields(raw: unknown, path = ''): ReadFields {
     const isText =
       typeof value === 'string' ||
       (name === 'autoCompaction' && typeof value === 'number') ||
-      (name === 'auth' && typeof value === 'boolean');
+      (typeof value === 'boolean' && switches.includes(name));
     return [name, isText ? readField(field, name, String(value)) : readFields(value, field)] as const;
   });
   return {
@@ -135,14 +133,7 @@ function readerOf(name: string): Reader | undefined {
   const [, size, time] =
     /(?:(KiB|MiB|GiB)|(Seconds|Minutes|Hours|Days))$/.exec(name === 'minutes' ? 'Minutes' : name) ?? [];
   if (size !== undefined) return (text) => readSize(text, size as SizeUnit);
-  if (time !== undefined) return (text) => readWhole(text, time as keyof typeof seconds);
-  return undefined;
-}
-
-function readWhole(text: string, unit: keyof typeof seconds): number {
-  if (/^\d+$/.test(text.trim())) return Number(text);
-  const amount = readDuration(text) / seconds[unit];
-  if (Number.isInteger(amount)) return amount;
-  const name = unit.toLowerCase();
-  throw new UnclearText(`is ${Number(amount.toPrecision(4))} ${name}, and must be a whole number of ${name}`);
+  if (time === undefined) return undefined;
+  // The name of the field gives a bare number its unit.
+  return (text) => (/^\d+$/.test(text.trim()) ? Number(text) : readWhole(text, time as TimeUnit));
 }

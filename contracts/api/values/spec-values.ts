@@ -3,7 +3,11 @@ import { readDuration } from './durations.ts';
 import { readSize } from './sizes.ts';
 import { tidy, UnclearText } from './unclear.ts';
 
-export const isWord = (text: string, word: string): boolean => text.trim().toLowerCase() === word;
+/** YAML 1.1 reads "on" and "off" as Booleans, so tools that rewrite a file exchange these words. */
+const synonyms: Readonly<Record<string, readonly string[]>> = { on: ['true', 'yes'], off: ['false', 'no'] };
+
+export const isWord = (text: string, word: string): boolean =>
+  [word, ...(synonyms[word] ?? [])].includes(text.trim().toLowerCase());
 
 /** `off`, `60m` (history of an hour), `1000` (revisions). @throws UnclearText */
 export function readCompaction(text: string) {
@@ -39,17 +43,15 @@ export const readCertificates = (text: string): string[] =>
 
 /** `team=payments, tier=gold`. No label contains a comma. @throws UnclearText */
 export function readLabels(text: string): Record<string, string> {
-  const labels = text
-    .normalize('NFC')
-    .split(',')
-    .map((label) => label.trim());
-  return Object.fromEntries(
-    labels.map((label) => {
-      const [, key, value] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
-      if (key === undefined) throw new UnclearText('must be a key and a value, such as team=payments');
-      return [key, value!];
-    }),
-  );
+  const labels = new Map<string, string>();
+  for (const label of text.normalize('NFC').trim().replace(/,$/, '').split(',')) {
+    const at = label.indexOf('=');
+    const [key, value] = [label.slice(0, at).trim(), label.slice(at + 1).trim()];
+    if (at < 0 || key === '') throw new UnclearText('must be a key and a value, such as team=payments');
+    if ((labels.get(key) ?? value) !== value) throw new UnclearText(`gives "${key}" two values`);
+    labels.set(key, value);
+  }
+  return Object.fromEntries(labels);
 }
 
 /** etcd's own releases are named like `v3.6.18`. */

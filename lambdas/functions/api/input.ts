@@ -1,7 +1,7 @@
 import type { HonoRequest } from 'hono';
 import * as z from 'zod';
-import { problemsOf } from '../../../contracts/api/requests/issues.ts';
-import { firstProblems, isTooDeep, maxBodyBytes, maxDepth } from '../../../contracts/api/requests/limits.ts';
+import { problemsOf, refuseProblems } from '../../../contracts/api/requests/issues.ts';
+import { isTooDeep, maxBodyBytes, maxDepth } from '../../../contracts/api/requests/limits.ts';
 import { readFields } from '../../../contracts/api/values/fields.ts';
 import { type FieldProblem, InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { ulidSchema } from '../../../contracts/spec/names.ts';
@@ -72,16 +72,6 @@ export async function readInput(request: HonoRequest, endpoint: Endpoint, deps: 
   }
   refuseProblems(problems);
   return { params, query, body, idempotencyKey, bodyText, ifId };
-}
-
-/** @throws InvalidRequestError if there are any */
-export function refuseProblems(problems: readonly FieldProblem[]): void {
-  if (problems.length === 0) return;
-  const count = problems.length === 1 ? 'a problem' : `${problems.length} problems`;
-  const first = firstProblems(problems);
-  const all = first.map(({ field, message }) => (field === '' ? message : `${field} ${message}`));
-  const among = first.length < problems.length ? ', among them' : '';
-  throw new InvalidRequestError(`The request has ${count}${among}: ${all.join('; ')}.`, first);
 }
 
 function readQuery(request: HonoRequest, problems: FieldProblem[]): Record<string, string> {

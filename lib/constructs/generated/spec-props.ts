@@ -128,7 +128,7 @@ export interface TenantSpecProps {
    */
   readonly autoQuotaMiB?: number;
   /**
-   * Up to 45 labels, such as `{"team": "payments"}`, which also become cost allocation tags. A change replaces all labels; `nanny label` changes individual ones.
+   * Up to 45 labels, such as `{"team": "payments"}`, which also become cost allocation tags. A declaration replaces all labels; `nanny label` and `nanny update` change individual ones.
    * @default none
    */
   readonly labels?: Readonly<Record<string, string>>;

@@ -176,7 +176,10 @@ describe('a synth refuses', () => {
   test.each<[string, object, RegExp]>([
     ['an unknown field', { member: 3 }, /member is not a known field/],
     ['four members', { members: 4 }, /members must be 1, 3 or 5/],
-    ['a word for a version', { version: 'latest' }, /version must be a version such as "3.6.18"/],
+    ['a word for a version', { version: 'latest' }, /version must be a version such as 3.6.18/],
+    ['a prefix with a wildcard', { users: { app: { write: ['/app/*'] } } }, /users.app.write.0 .*wildcard/],
+    ['a label with spaces around it', { labels: { team: ' pay' } }, /labels.team .*white space/],
+    ['native gRPC on a version without it', { version: '3.6.13', grpc: 'native' }, /grpc cannot be native/],
     ['an unknown size', { size: 'huge' }, /size must be micro, mini, small/],
     ['a drill every 0 hours', { backup: { drillHours: 0 } }, /backup.drillHours must be at least 1/],
     [

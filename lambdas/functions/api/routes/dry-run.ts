@@ -1,6 +1,7 @@
 import pMap from 'p-map';
 import * as z from 'zod';
 import { tenantAddressSchema } from '../../../../contracts/api/migration/departure.ts';
+import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
 import { maxDryRunChanges } from '../../../../contracts/api/requests/limits.ts';
 import { specInputSchema } from '../../../../contracts/api/requests/spec-input.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
@@ -13,7 +14,7 @@ import { noQuery } from '../../../api-kit/schemas.ts';
 import { addToSum, type Sum, sumSchema } from '../../../api-kit/sum-of-changes.ts';
 import { defaultsFor } from '../../../api-kit/tenant-defaults.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { readValue, refuseProblems } from '../input.ts';
+import { readValue } from '../input.ts';
 import { patchTenant } from './patch-tenant.ts';
 import { putTenant } from './put-tenant.ts';
 

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { plural } from '../../../../contracts/api/amounts.ts';
 import { requireUnexpired } from '../../../../contracts/api/pki/client-cas.ts';
+import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
+import { newValueProblems } from '../../../../contracts/api/requests/new-values.ts';
 import { requireFitting } from '../../../../contracts/api/requests/spec-input.ts';
 import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { ConflictError } from '../../../../contracts/lib/errors.ts';
@@ -98,6 +100,8 @@ export async function createTenant(
 ): Promise<Answer | undefined> {
   const { deps } = context;
   checkNewName(tenantId, 'tenantId');
+  // A tenant that moves keeps its values.
+  if (arriving === undefined) refuseProblems(newValueProblems(wanted.spec));
   requireUnexpired(wanted.spec.clientCas, deps.clock.now());
   requireSafeVersion(deps.versions, wanted.spec.version);
   await checkQuota(context);

@@ -1,5 +1,7 @@
 import { requireUnexpired } from '../../../../contracts/api/pki/client-cas.ts';
 import { keptValues } from '../../../../contracts/api/requests/declaration.ts';
+import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
+import { newValueProblems } from '../../../../contracts/api/requests/new-values.ts';
 import {
   changedFields,
   requireFitting,
@@ -206,6 +208,7 @@ function requireValidSpec(
   names: FieldName[],
 ): TenantSpec {
   const spec = requireFitting(withFields(newest.spec, wanted, names));
+  refuseProblems(newValueProblems(spec, newest.spec));
   if (isResting(newest) && names.includes('version')) requireVersionStep(newest, spec.version);
   if (names.includes('quotaMiB')) requireSpaceForData(newest, spec);
   requireUnexpired(spec.clientCas, deps.clock.now(), [

@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
+import { permissionProblems } from '../../../../contracts/api/requests/new-values.ts';
 import {
   managedUserSchema,
   meaningOfUsers,
@@ -111,6 +113,11 @@ export const changeUsers = endpoint({
           `The spec of "${tenantId}" has no user "${unknown}". List the users: nanny user list ${tenantId}`,
         );
       }
+      refuseProblems(
+        Object.entries(users).flatMap(([name, change]) =>
+          permissionProblems(`users.${name}`, change ?? {}, permissionsOf(newest, name)),
+        ),
+      );
       const next = requireApplicable(withUsers(newest, users));
       const passwords = Object.keys(users).filter(
         (name) => passwordOf(next, name) !== passwordOf(newest, name),

@@ -168,6 +168,13 @@ describe('the new tenant of a move', () => {
     expect((await call('GET', 'tenants/next/credentials')).body.total).toBe(Number(keepsCa));
   });
 
+  test('keeps the values that a new tenant cannot get', async () => {
+    const { world, arrive } = await arriving();
+    const spec = { users: { app: { write: ['/app/*'] } }, labels: { 'team ': ' pay' } };
+    await arrive({ spec });
+    expect((await world.store.get('next'))?.spec).toMatchObject(spec);
+  });
+
   test.each([
     [{ cell: 'c9' }, 'There is no cell "c9"'],
     [{ ca: 'text' }, 'must be the answer of exportCa'],

@@ -1,6 +1,8 @@
 // The first certificate that an owner issues for a name creates its etcd user.
 
 import * as z from 'zod';
+import { refuseProblems } from '../../../../../contracts/api/requests/issues.ts';
+import { permissionProblems } from '../../../../../contracts/api/requests/new-values.ts';
 import { isSameValue } from '../../../../../contracts/lib/same-value.ts';
 import {
   allKeys,
@@ -60,6 +62,7 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
   }
   const held = permissionsOf(tenant, user);
   if (held === undefined) {
+    refuseProblems(permissionProblems('permissions', permissions ?? {}));
     const added = withUsers(tenant, { [user]: { ...(permissions ?? allKeys), passwordHash } });
     return requireApplicable(withOffered(added, [user]));
   }
