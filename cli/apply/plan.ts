@@ -2,11 +2,16 @@ import type { TenantDocument } from '../../client/api/documents.ts';
 import type { VersionCatalog } from '../../contracts/api/requests/choose-version.ts';
 import { keptValues } from '../../contracts/api/requests/declaration.ts';
 import { errorLimits, shortened } from '../../contracts/api/requests/limits.ts';
-import { changedFields, readSpec, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
+import {
+  changedFields,
+  type ReadSpec,
+  readSpec,
+  type SpecInput,
+} from '../../contracts/api/requests/spec-input.ts';
 import { newNameProblem } from '../../contracts/api/requests/tenant-name.ts';
 import { readFields } from '../../contracts/api/values/fields.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
-import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
+import { type FieldName, specFields, type TenantSpec } from '../../contracts/spec/spec.ts';
 import { inTypedUnit } from '../usage/limits.ts';
 import type { Stated } from './read.ts';
 
@@ -62,13 +67,13 @@ export function planApply(
   const versions: string[] = [];
   const declared = new Map<string, SpecInput>();
   const steps = stated.map((entry): PlannedChange => {
-    const { tenantId, spec: raw } = entry;
+    const { tenantId } = entry;
+    const tenant = existing.get(tenantId);
     const note = (reason: FieldProblem) => mistakes.push({ entry, code: 'invalid-request', reason });
-    const { input, problems } = readDeclared(raw, catalog);
+    const { input, problems } = readDeclared(entry, catalog, tenant?.spec);
     for (const problem of problems) note(problem);
     if (input.version !== undefined) versions.push(input.version);
     declared.set(tenantId, input);
-    const tenant = existing.get(tenantId);
     if (tenant === undefined) {
       const nameProblem = newNameProblem(tenantId);
       if (nameProblem !== undefined) note({ field: 'spec', message: nameProblem });
@@ -91,17 +96,37 @@ export function planApply(
   };
 }
 
-function readDeclared(raw: unknown, catalog: VersionCatalog): { input: SpecInput; problems: FieldProblem[] } {
+function readDeclared(
+  { spec: raw, isStatus }: Stated,
+  catalog: VersionCatalog,
+  current: TenantSpec | undefined,
+): { input: SpecInput; problems: FieldProblem[] } {
   if (Buffer.byteLength(JSON.stringify(raw)) > maxSpecBytes) {
     const message = `is larger than the limit of ${maxSpecBytes / 1_000} kB for one tenant`;
     return { input: {}, problems: [{ field: 'spec', message }] };
   }
   const typed = readFields(raw, 'spec');
-  const { input, problems } = readSpec(typed.value, catalog);
+  const { input, problems } = withoutHeldProblems(readSpec(typed.value, catalog), catalog, current);
+  // A status lists the users of its time, so it does not ask to remove those that were added since.
+  if (isStatus && input.users) input.users = { ...current?.users, ...input.users };
   const all = [...typed.problems, ...problems];
   return {
     input,
     problems: all.map(({ field, message }) => ({ field, message: withCause(message, field, typed.value) })),
+  };
+}
+
+/** A tenant may have a value that no request can have now, such as its version. A file that repeats it omits that field. */
+function withoutHeldProblems(read: ReadSpec, catalog: VersionCatalog, current: TenantSpec | undefined) {
+  const { input, problems } = read;
+  if (current === undefined || problems.length === 0) return read;
+  const changed = changedFields(input, current);
+  const kept = Object.entries(input).filter(([name]) => !changed.includes(name as FieldName));
+  const fieldOf = ({ field }: FieldProblem) => field.split('.')[1];
+  const held = readSpec(Object.fromEntries(kept), catalog).problems.map(fieldOf);
+  return {
+    input: Object.fromEntries(Object.entries(input).filter(([name]) => !held.includes(name))) as SpecInput,
+    problems: problems.filter((problem) => !held.includes(fieldOf(problem))),
   };
 }
 
@@ -121,9 +146,10 @@ export function inFile({ file, tenantId, spec }: Stated, problem: FieldProblem) 
 
 /** A text may stand for an object, as for a maintenance window. It is then the value of each part. */
 function valueAt(field: string, spec: unknown): unknown {
-  // A label's key may contain dots.
-  const [, labelKey] = /^spec\.labels\.(.+)$/s.exec(field) ?? [];
-  const path = labelKey === undefined ? field.split('.').slice(1) : ['labels', labelKey];
+  // A label's key and a user's name may contain dots.
+  const dotted =
+    /^spec\.(labels)\.(.+)$/s.exec(field) ?? /^spec\.(users)\.(.+)\.(read|write)\.(\d+)$/.exec(field);
+  const path = (dotted ?? field.split('.')).slice(1);
   return path.reduce(
     (parent, key) =>
       typeof parent === 'string' ? parent : (parent as Record<string, unknown> | null)?.[key],
@@ -132,10 +158,12 @@ function valueAt(field: string, spec: unknown): unknown {
 }
 
 /** Adds the cause to a type error that is hard to see in YAML. */
-const withCause = (message: string, field: string, spec: unknown): string =>
-  field.startsWith('spec.labels.') && valueAt(field, spec) === null
+function withCause(message: string, field: string, spec: unknown): string {
+  if (!message.startsWith('must be') || valueAt(field, spec) !== null) return message;
+  return field.startsWith('spec.labels.')
     ? 'is null: give the label a value, or omit it to remove it'
-    : message;
+    : `has no value, and ${message}`;
+}
 
 export function sequentialRequests(input: SpecInput, names: readonly FieldName[]): SpecInput[] {
   const isVersion = (name: FieldName): boolean => specFields[name].change === 'patch';

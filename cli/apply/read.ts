@@ -1,3 +1,5 @@
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import { shortened } from '../../contracts/api/requests/limits.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { CliError } from '../system/errors.ts';
@@ -14,15 +16,17 @@ export interface Stated {
   readonly spec: unknown;
   /** As messages name it. */
   readonly file: string;
+  /** The spec comes from a tenant's status, as in the output of `nanny list -o yaml`. */
+  readonly isStatus?: true;
 }
 
 /**
- * Reads YAML or JSON files with a `tenants` map of names to specs, or with the output of `nanny list -o yaml`.
+ * Reads YAML or JSON files, or folders of them, with a `tenants` map of names to specs or with the status of tenants.
  * @throws CliError that names the file and what is wrong with it
  */
-export async function readTenants(files: readonly string[]): Promise<Stated[]> {
+export async function readTenants(paths: readonly string[]): Promise<Stated[]> {
   const stated = new Map<string, Stated>();
-  for (const file of files) {
+  for (const file of (await Promise.all(paths.map(filesAt))).flat()) {
     const name = file === '-' ? 'standard input' : file;
     for (const entry of tenantsIn(name, await textOf(file, name))) {
       const other = stated.get(entry.tenantId);
@@ -38,6 +42,28 @@ export async function readTenants(files: readonly string[]): Promise<Stated[]> {
     }
   }
   return [...stated.values()];
+}
+
+async function filesAt(path: string): Promise<string[]> {
+  // Any error is reported when the file is read.
+  const found = path === '-' ? undefined : await stat(path).catch(() => undefined);
+  if (!found?.isDirectory()) return [path];
+  const files = await filesIn(path).catch((cause: Error) => {
+    throw new CliError(`${path} cannot be read: ${cause.message}`, { cause });
+  });
+  if (files.length === 0) throw new CliError(`${path} has no file that ends in .yaml, .yml or .json.`);
+  return files.sort();
+}
+
+/** Hidden entries belong to Git or to an editor. Links to folders are not followed, because they may form a cycle. */
+async function filesIn(folder: string): Promise<string[]> {
+  const files: string[] = [];
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    if (entry.name.startsWith('.')) continue;
+    if (entry.isDirectory()) files.push(...(await filesIn(join(folder, entry.name))));
+    else if (/\.(ya?ml|json)$/i.test(entry.name)) files.push(join(folder, entry.name));
+  }
+  return files;
 }
 
 async function textOf(path: string, file: string): Promise<string> {
@@ -67,11 +93,12 @@ function tenantsOf(file: string, value: unknown): Stated[] {
       return Object.entries(tenants).map(([name, spec]) => entryOf(file, name, spec ?? {}));
     }
     if (Array.isArray(items)) return items.flatMap((item) => tenantsOf(file, item));
-    if (typeof tenantId === 'string') return [entryOf(file, tenantId, value.spec ?? {})];
+    if (typeof tenantId === 'string')
+      return [{ ...entryOf(file, tenantId, value.spec ?? {}), isStatus: true }];
   }
   throw new CliError(
     `${file} declares no tenants. Expected format:\n\ntenants:\n  acme:\n    members: 3\n    size: small\n\n` +
-      'The output of "nanny list -o yaml" is also accepted.',
+      'To export the existing tenants: nanny list --export',
   );
 }
 

@@ -12,13 +12,7 @@ export function planLines({ steps, others }: ApplyPlan): string[] {
       ? []
       : [`${marks[action]} ${tenantId}: ${changesText(action, changes)}`, ...changes.flatMap(userLines)],
   );
-  const left =
-    others.length === 0
-      ? []
-      : [
-          `Not in the file, left unchanged: ${others.join(', ')}. ` +
-            `To delete one: nanny delete ${others[0]} --yes`,
-        ];
+  const left = others.length === 0 ? [] : [`Not in the file, left unchanged: ${others.join(', ')}.`];
   const sums = `${plural(count('create'), 'tenant')} to create, ${count('change')} to change, ${count('none')} unchanged.`;
   return [...lines, ...left, sums];
 }

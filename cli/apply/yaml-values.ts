@@ -50,6 +50,8 @@ interface Nesting {
   readonly alias?: Alias;
   /** Without quotes, YAML would read `version: 3.10` and labels such as `cost-center: 0042` as numbers. */
   readonly asWritten?: boolean;
+  /** The keys are names that the user has chosen, so a tenant or a label named `labels` is no field. */
+  readonly hasOwnNames?: boolean;
 }
 
 /** `null` and `~` stay null, so that validation reports them. An empty value is an empty string. */
@@ -125,10 +127,12 @@ class Converter {
     return Object.fromEntries(own);
   }
 
-  #field(name: string, node: unknown, place: Nesting): unknown {
+  #field(key: string, node: unknown, place: Nesting): unknown {
+    const name = place.hasOwnNames ? '' : key;
     const value = this.#value(node, {
       ...place,
       asWritten: place.asWritten || ['version', 'labels'].includes(name),
+      hasOwnNames: ['tenants', 'users', 'labels'].includes(name),
     });
     // An empty `labels:` removes all labels.
     return name === 'labels' && value === '' ? null : value;

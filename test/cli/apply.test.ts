@@ -82,7 +82,7 @@ describe('nanny apply', () => {
   test('names tenants that the file leaves out, and leaves them alone', async () => {
     const { out, code } = await world.run(['apply', '-f', save('tenants: {stage: {}}'), '--dry-run']);
     expect(code).toBe(2);
-    expect(out).toContain('Not in the file, left unchanged: acme. To delete one: nanny delete acme --yes');
+    expect(out).toContain('Not in the file, left unchanged: acme.\n');
   });
 
   test('asks on a terminal', async () => {
@@ -210,6 +210,7 @@ describe('a file for nanny apply', () => {
     ['an empty file', '\n', /declares no tenants/],
     ['broken YAML', 'tenants:\n  acme: {members: 3', /not valid YAML or JSON: .*line 2/],
     ['a duplicate key', 'tenants:\n  acme: {}\n  acme: {}', /line 3: duplicate key acme\./],
+    ['a field without a value', 'tenants:\n  acme:\n    members:', /acme\.members has no value/],
     ['a null label', 'tenants: {acme: {labels: {owner: null}}}', /acme\.labels\.owner is null/],
     [
       'an anchor that contains itself',

@@ -40,19 +40,20 @@ export function defineApply(define: Define): void {
     'apply',
     (command) =>
       withWaiting(command, 'every tenant matches the file')
-        .description('create and update tenants from a YAML or JSON file')
+        .description('create and update tenants from YAML or JSON files')
         .option(
           '-f, --file <file>',
-          'file to read, or - for standard input (repeatable)',
+          'file or folder to read, or - for standard input (repeatable)',
           (file, before: readonly string[] = []) => [...before, file],
         )
         .option('--dry-run', 'only check and show the changes; exit with 2 if there are any')
         .option('-y, --yes', 'confirm without prompting')
         .addHelpText(
           'after',
-          `${examples('apply -f tenants.yaml --dry-run', 'apply -f tenants.yaml --wait', 'list -o yaml > tenants.yaml')}\n\n` +
+          `${examples('apply -f tenants.yaml --dry-run', 'apply -f tenants.yaml --wait', 'list --export > tenants.yaml')}\n\n` +
             'File format:\n  tenants:\n    acme:\n      members: 3\n      storageGiB: 20 GB\n      labels: {team: payments}\n    stage: {}\n' +
             notes(
+              'A folder stands for all .yaml, .yml and .json files in it and below it, except for hidden ones.',
               'Omitted fields keep their values, and so do fields that the control plane has changed by itself, such as a raised quota. "users" replaces all users of its tenant. Tenants that are not in the file are listed but not changed. If the API would refuse any change, nothing is changed and the exit code is 1, also with --dry-run.',
             ),
         ),

@@ -1,5 +1,7 @@
+import { Option } from 'commander';
 import type { TenantDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
+import { exportHelp, printExport } from '../../apply/export.ts';
 import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
@@ -7,16 +9,18 @@ import { poll } from '../../terminal/poll.ts';
 import { tenantLines } from '../../terminal/show-tenant.ts';
 
 export function defineGet(define: Define): void {
-  define<CommonOptions & { watch?: boolean }>(
+  define<CommonOptions & { watch?: boolean; export?: boolean }>(
     'get <tenant>',
     (command) =>
       command
         .description('show the members, health and conditions of a tenant')
         .option('--watch', 'print again on every change, until Ctrl-C')
+        .addOption(new Option('--export', exportHelp).conflicts('watch'))
         .addHelpText('after', examples('get acme', 'get acme --watch', 'get acme --json')),
-    async (context, { watch }, tenantId) => {
+    async (context, { watch, export: isExport }, tenantId) => {
       const api = await context.api();
       const read = () => api.call(routes.getTenant({ tenantId }));
+      if (isExport) return printExport(context, [await read()]);
       let last = '';
       const show = (tenant: TenantDocument): void => {
         // Every reconcile updates `seenAt`, which by itself is not worth printing.
