@@ -68,7 +68,6 @@ export function cellScope(
     deploymentName,
     clusterArn: fleet.cluster.clusterArn,
     taskArns: arn('ecs', 'task', '*'),
-    clusterTaskArns: arn('ecs', 'task', `${fleet.cluster.clusterName}/*`),
     taskDefinitionArns: fleet.taskDefinitionFamilies.map((family) =>
       arn('ecs', 'task-definition', `${family}:*`),
     ),

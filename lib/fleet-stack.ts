@@ -115,6 +115,8 @@ export class FleetStack extends DependentStack {
 
     new CfnOutput(this, 'VersionGuardLogGroup', { value: guard.logGroup.logGroupName });
     new CfnOutput(this, 'ClusterName', { value: this.cluster.clusterName });
+    // The functions' stack of release 0.8 reads the name from this output, as after an interrupted deploy.
+    new CfnOutput(this, 'PublishOutputRefClusterEB0386A7D87642F6', { value: this.cluster.clusterName });
     new CfnOutput(this, 'NamespaceName', { value: this.namespace.namespaceName });
     new CfnOutput(this, 'JoinUrl', { value: this.joinAddress.urlInZone });
     new CfnOutput(this, 'MemberLogGroup', { value: logGroup.logGroupName });

@@ -23,10 +23,5 @@ export const copyDisks = (cell: CellScope): iam.PolicyStatement[] => [
 /** One statement for each kind. A common one would allow every action on both, such as DeleteVolume on snapshots. */
 export const removeDisks = (cell: CellScope): iam.PolicyStatement[] => [
   allow('RemoveDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCell(cell)),
-  // No code uses this. It can go with the next full run of the suites, which alone takes it out of used.json.
-  allow('RemoveOlderDisks', ['ec2:DeleteVolume'], [cell.volumeArns], {
-    StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': cell.cellId },
-    StringLike: { 'aws:ResourceTag/AmazonECSCreated': cell.clusterTaskArns },
-  }),
   allow('RemoveCopies', ['ec2:DeleteSnapshot'], [cell.snapshotArns], ofCell(cell)),
 ];

@@ -10,8 +10,6 @@ export interface CellScope {
   readonly clusterArn: string;
   /** ARN pattern of all tasks: each statement with it is bound to the cluster by a condition. */
   readonly taskArns: string;
-  /** ARN pattern of the tasks of this cluster alone. */
-  readonly clusterTaskArns: string;
   /** ARN patterns of the two task definition families, any revision. */
   readonly taskDefinitionArns: readonly string[];
   /** Task role and execution role. */

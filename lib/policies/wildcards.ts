@@ -52,7 +52,6 @@ const reasons: Readonly<Record<string, string>> = {
   TagNewCopies:
     'The snapshot does not exist yet; ec2:CreateAction allows it as a part of CreateSnapshot only.',
   RemoveDisks: 'EC2 chooses the ids of volumes; bound to those of the cell by aws:ResourceTag.',
-  RemoveOlderDisks: 'EC2 chooses the ids of volumes; bound to those of the cluster by aws:ResourceTag.',
   RemoveCopies: 'EC2 chooses the ids of snapshots; bound to those of the cell by aws:ResourceTag.',
   DescribeVolumeKey: "The account's default EBS key is not known; the action reads only metadata.",
   EncryptVolumes: "The account's default EBS key is not known; bound to EBS by the encryption context.",

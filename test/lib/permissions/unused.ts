@@ -104,10 +104,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason: 'S3 requires it for multipart uploads; the snapshots in the suites are smaller than one part.',
   },
   {
-    sid: 'RemoveOlderDisks',
-    reason: 'No code uses it. It goes with the next full run: see lib/policies/disks.ts.',
-  },
-  {
     roles: ['CellC1SweepRole'],
     sid: 'ChangePlaces',
     reason: 'Corrects a reservation that a crash has left wrong: test/lambdas/sweep/reservations.',

@@ -83,7 +83,7 @@ const members = [
 const listDisks = ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'];
 const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
 const claims = ['kms:GenerateDataKey', 's3:GetObject', 's3:PutObject'];
-const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume'];
+const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume'];
 
 const readDescriptors = ['kms:Decrypt', 's3:GetObject'];
 
@@ -353,13 +353,8 @@ describe('least privilege', () => {
       statementsOf(role).find((statement) => statement.Sid === sid);
     const ofCell = { StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': 'etcd-nanny/c1' } };
     expect(bySid('CopyDisks').Condition).toEqual(ofCell);
-    const ofCluster = {
-      StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': 'c1' },
-      StringLike: { 'aws:ResourceTag/AmazonECSCreated': expect.stringMatching(/:task\/<Cluster[^>]*>\/\*$/) },
-    };
     for (const role of ['CellC1DeleteRole', 'CellC1SweepRole']) {
       expect(bySid('RemoveDisks', role).Condition).toEqual(ofCell);
-      expect(bySid('RemoveOlderDisks', role).Condition).toEqual(ofCluster);
       expect(bySid('RemoveCopies', role).Condition).toEqual(ofCell);
     }
     expect(bySid('NewCopies').Condition).toEqual({
