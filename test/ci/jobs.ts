@@ -1,6 +1,9 @@
 import { join } from 'node:path';
 import { readDurations } from '../e2e/runner/durations.ts';
-import { allSuites, fileOf } from '../e2e/suites.ts';
+import { imageFor } from '../e2e/runner/options.ts';
+import { allSuites, fileOf, type Suite, usualSeconds } from '../e2e/suites.ts';
+import { ciSeeds, ciShare, leastOfCi } from '../simulation/asked.ts';
+import { exhaustiveJobs } from './exhaustive.ts';
 
 /** Something that CI can run after the checks and the quick tests. */
 export interface Job {
@@ -19,38 +22,18 @@ export interface Job {
 export const durationsFile = join(import.meta.dirname, 'durations.json');
 export const fixedPart = 'setup, checks and quick tests';
 
-const controlPlaneTests = ['test/lambdas/', 'test/simulation/', 'test/released/'];
-const templateTests = ['test/lib/'];
-const exhaustive = (name: string, selection: readonly string[]): string =>
-  `vitest run --config test/vitest.config.ts --tags-filter=exhaustive --outputFile.json=.cache/test-results/exhaustive-${name}.json ${selection.join(' ')}`;
-
 const programs: readonly Omit<Job, 'seconds'>[] = [
   {
-    name: 'exhaustive-control-plane',
-    command: exhaustive('control-plane', controlPlaneTests),
-    features: ['control-plane'],
-    paths: controlPlaneTests,
-  },
-  {
-    name: 'exhaustive-templates',
-    command: exhaustive('templates', templateTests),
-    features: ['deployment'],
-    paths: templateTests,
-  },
-  {
-    name: 'exhaustive-others',
-    command: exhaustive(
-      'others',
-      [...controlPlaneTests, ...templateTests].map((folder) => `--exclude '${folder}**'`),
-    ),
-    features: ['cli', 'local-cloud', 'nanny'],
-    paths: ['test/cli/', 'test/client/', 'test/contracts/', 'test/local/', 'test/node-image/'],
-  },
-  {
     name: 'simulation',
-    command: 'npm run sim -- --ci --histories 500',
+    command: `npm run sim -- --seed ${ciSeeds.first} --histories ${leastOfCi}`,
     features: ['control-plane'],
     paths: ['test/simulation/'],
+  },
+  {
+    name: 'enumeration',
+    command: `npm run sim -- --enumerate --share ${ciShare}`,
+    features: ['engine', 'handover', 'restore'],
+    paths: ['test/simulation/enumeration.ts'],
   },
   { name: 'model', command: 'npm run model', features: ['handover'], paths: ['test/model/'] },
   {
@@ -88,17 +71,23 @@ const programs: readonly Omit<Job, 'seconds'>[] = [
   { name: 'terraform-unit', command: 'terraform/check', features: ['terraform'], paths: [] },
 ];
 
-/** Every program above and every e2e suite. A suite that CI has not timed counts with the duration of all its cases. */
+/** For a suite that CI has not timed: the duration of all its cases, and an allowance for its builds and downloads. */
+const estimateOf = (suite: Suite): number => suite.seconds + (imageFor(suite, 'process') ? 600 : 60);
+
+/** The programs above, the exhaustive tests, and every e2e suite. */
 export function allJobs(): Job[] {
   const durations = readDurations(durationsFile);
   return [
-    ...programs.map((program) => ({ ...program, seconds: durations[program.name]! })),
+    ...[...programs, ...exhaustiveJobs()].map((job) => ({
+      ...job,
+      seconds: durations[job.name] ?? usualSeconds,
+    })),
     ...allSuites().map((suite) => ({
       name: suite.name,
       command: `npm run e2e -- ${fileOf(suite)} --ci-cases --retry`,
       features: suite.features,
       paths: [fileOf(suite)],
-      seconds: durations[suite.name] ?? suite.seconds,
+      seconds: durations[suite.name] ?? estimateOf(suite),
     })),
   ];
 }

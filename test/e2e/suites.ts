@@ -219,8 +219,8 @@ export const suiteSuffix = '.e2e.test.ts';
 /** The names that have an entry above. */
 export const describedSuites = Object.keys(details);
 
-/** The assumed duration of a suite that has none, neither recorded nor above: about the mean of the others. */
-const usualSeconds = 240;
+/** The assumed duration of a suite that has none recorded: about the mean of the others. */
+export const usualSeconds = 240;
 
 /** Every file `<name>.e2e.test.ts` in this folder. */
 export function allSuites(): Suite[] {

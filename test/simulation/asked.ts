@@ -4,9 +4,9 @@ import { parseArgs } from 'node:util';
  * CI always runs the same seeds, all of which are known to pass or are listed as open: an old bug that a new seed finds
  * must not stop a change. `--explore` looks for such bugs. .ci/run takes the first of them, and a release all.
  */
-const ciSeeds = { first: 644_000_001, histories: 3_000 };
+export const ciSeeds = { first: 644_000_001, histories: 3_000 };
 /** The share of the enumeration that CI runs before its seeds. */
-const ciShare = '1/50';
+export const ciShare = '1/50';
 /** A slow machine may not get through all of CI's seeds in the time that it is given; fewer than these show too little. */
 export const leastOfCi = 500;
 
@@ -37,7 +37,7 @@ npm run sim -- --explore                      1,000 histories from a random seed
 npm run sim -- --enumerate                    every pair of events at every step of each operation that replaces a cluster
 npm run sim -- --enumerate --share K/N        share K of N of those cases
 npm run sim -- --enumerate --case N           one of those cases, told in full
-npm run sim -- --ci                           the cases and seeds that CI runs, and their result in the file that CI counts
+npm run sim -- --ci                           the cases that CI runs, and all fixed seeds
 
   --until-seconds S   begin no further history after S seconds
   --failures N        stop after N failed histories; default 3

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { countAsOneTest } from '../count-as-one-test.ts';
 import { type Asked, leastOfCi, readAsked } from './asked.ts';
 import { enumerate, shareOf } from './enumeration.ts';
 import { runHistory, tellResult } from './history.ts';
@@ -78,7 +77,6 @@ async function run(options: Asked): Promise<number> {
       `Only ${summaries.length} histories in the time given; CI takes no fewer than ${leastOfCi}.`,
     );
   passed &&= isEnough && summaries.every((summary) => !isFailed(summary) || series.isOpen(summary));
-  if (ci) countAsOneTest('simulation', passed);
   return passed ? 0 : 1;
 }
 
