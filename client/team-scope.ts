@@ -1,10 +1,13 @@
+import { describedRoutes } from '../contracts/api/access/roles.ts';
 import type { Exchange } from './api/client.ts';
 
-const scoped =
-  /^(GET \/v1\/(tenants|availability|usage|teams|lives)|POST \/v1\/dry-run|POST \/v1\/(tenants|lives\/[^/]+)\/[^/]+\/restore)$/;
+const scoped = describedRoutes
+  .filter((route) => 'forTeam' in route)
+  .map(({ method, path }) => new RegExp(`^${method} ${path.replaceAll(/\{\w+\}/g, '[^/]+')}$`));
 
 /** Whether a team's role may send the request only below the path of its team. */
-export const isTeamScoped = (method: string, path: string): boolean => scoped.test(`${method} ${path}`);
+export const isTeamScoped = (method: string, path: string): boolean =>
+  scoped.some((route) => route.test(`${method} ${path}`));
 
 /** Sends lists, dry runs and restores to the routes of the team, if there is one. */
 export function asTeam(team: string | undefined, exchange: Exchange): Exchange {

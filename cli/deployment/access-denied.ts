@@ -3,7 +3,8 @@
 import { privateApiRefusals } from '../../client/api/network-advice.ts';
 import type { ApiRequest } from '../../client/api/request.ts';
 import { isTeamScoped } from '../../client/team-scope.ts';
-import { accessRoles, roleIncludes } from '../../contracts/api/access/roles.ts';
+import { roleIncludes } from '../../contracts/api/access/roles.ts';
+import { accessRoles } from '../../contracts/api/access/route-access.ts';
 import { isPrivateUrl, stageArnOf, stageOf } from '../../contracts/api/access/stage.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';

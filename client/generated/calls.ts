@@ -33,6 +33,22 @@ export interface Calls {
     input: { query?: { limit?: string; cursor?: string } };
     output: Schemas['TenantPage'];
   };
+  pauseTenant: {
+    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['ReasonRequest']> };
+    output: Schemas['TenantAndOperation'];
+  };
+  resumeTenant: {
+    input: { tenantId: string; query?: { ifId?: string } };
+    output: Schemas['TenantAndOperation'];
+  };
+  hibernateTenant: {
+    input: { tenantId: string; query?: { ifId?: string } };
+    output: Schemas['TenantAndOperation'];
+  };
+  wakeTenant: {
+    input: { tenantId: string; query?: { ifId?: string } };
+    output: Schemas['TenantAndOperation'];
+  };
   listOperations: {
     input: { tenantId: string; query?: { limit?: string; cursor?: string; ifId?: string } };
     output: Schemas['OperationPage'];
@@ -65,10 +81,6 @@ export interface Calls {
     input: { tenantId: string; query?: { since?: string; step?: '10' | '300'; cursor?: string; ifId?: string } };
     output: Schemas['MemberMetricsPage'];
   };
-  listSlowRequests: {
-    input: { tenantId: string; query?: { since?: string; cursor?: string; ifId?: string } };
-    output: Schemas['SlowRequestPage'];
-  };
   replaceMember: {
     input: { tenantId: string; member: string; query?: { ifId?: string }; body?: OrText<Schemas['ReplaceRequest']> };
     output: Schemas['TenantAndOperation'];
@@ -76,30 +88,6 @@ export interface Calls {
   trustMember: {
     input: { tenantId: string; member: string; query?: { ifId?: string } };
     output: Schemas['TenantAndOperation'];
-  };
-  pauseTenant: {
-    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['ReasonRequest']> };
-    output: Schemas['TenantAndOperation'];
-  };
-  resumeTenant: {
-    input: { tenantId: string; query?: { ifId?: string } };
-    output: Schemas['TenantAndOperation'];
-  };
-  approveRecovery: {
-    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['ApproveRequest']> };
-    output: Schemas['TenantAndOperation'];
-  };
-  acknowledgeLosses: {
-    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['AcknowledgeRequest']> };
-    output: Schemas['Acknowledgement'];
-  };
-  rotateCertificateAuthority: {
-    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['RotateRequest']> };
-    output: Schemas['TenantAndOperation'];
-  };
-  grantUpload: {
-    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['UploadRequest']> };
-    output: Schemas['Upload'];
   };
   prepareMigration: {
     input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['MigrationPrepareRequest']> };
@@ -144,6 +132,14 @@ export interface Calls {
   putDeparture: {
     input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['DepartureRequest']> };
     output: Schemas['Tenant'];
+  };
+  approveRecovery: {
+    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['ApproveRequest']> };
+    output: Schemas['TenantAndOperation'];
+  };
+  acknowledgeLosses: {
+    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['AcknowledgeRequest']> };
+    output: Schemas['Acknowledgement'];
   };
   takeBackup: {
     input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['BackupRequest']> };
@@ -209,17 +205,13 @@ export interface Calls {
     input: { tenantId: string; query?: { asOf?: string; ifId?: string }; body: OrText<Schemas['DataAccessRequest']> };
     output: Schemas['DataAccess'];
   };
+  listSlowRequests: {
+    input: { tenantId: string; query?: { since?: string; cursor?: string; ifId?: string } };
+    output: Schemas['SlowRequestPage'];
+  };
   recordUndo: {
     input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['UndoRequest']> };
     output: Schemas['UndoEvent'];
-  };
-  hibernateTenant: {
-    input: { tenantId: string; query?: { ifId?: string } };
-    output: Schemas['TenantAndOperation'];
-  };
-  wakeTenant: {
-    input: { tenantId: string; query?: { ifId?: string } };
-    output: Schemas['TenantAndOperation'];
   };
   getUsers: {
     input: { tenantId: string; query?: { ifId?: string } };
@@ -227,6 +219,10 @@ export interface Calls {
   };
   changeUsers: {
     input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['UsersRequest']> };
+    output: Schemas['TenantAndOperation'];
+  };
+  rotateCertificateAuthority: {
+    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['RotateRequest']> };
     output: Schemas['TenantAndOperation'];
   };
   issueCredentials: {
@@ -237,13 +233,13 @@ export interface Calls {
     input: { tenantId: string; query?: { ifId?: string } };
     output: Schemas['CredentialsList'];
   };
-  issueUserCertificate: {
-    input: { tenantId: string; user: string; query?: { ifId?: string }; body: OrText<Schemas['UserCertificateRequest']> };
-    output: Schemas['Credentials'];
-  };
   getRenewalState: {
     input: { tenantId: string; user: string; query?: { serialNumber?: string; ifId?: string } };
     output: Schemas['RenewalState'];
+  };
+  issueUserCertificate: {
+    input: { tenantId: string; user: string; query?: { ifId?: string }; body: OrText<Schemas['UserCertificateRequest']> };
+    output: Schemas['Credentials'];
   };
   reportCertificateUse: {
     input: { tenantId: string; user: string; query?: { ifId?: string }; body: OrText<Schemas['CertificateUseRequest']> };
@@ -268,6 +264,10 @@ export interface Calls {
   openTunnel: {
     input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['TunnelRequest']> };
     output: Schemas['Tunnel'];
+  };
+  grantUpload: {
+    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['UploadRequest']> };
+    output: Schemas['Upload'];
   };
   getVersions: {
     input: Record<string, never>;
@@ -345,6 +345,10 @@ export interface Calls {
     input: { bucket: string; tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['FailoverRequest']> };
     output: Schemas['Failover'];
   };
+  dryRunForTeam: {
+    input: { team: string; body: OrText<Schemas['DryRunRequest']> };
+    output: Schemas['DryRun'];
+  };
   listTeamTenants: {
     input: { team: string; query?: { limit?: string; cursor?: string } };
     output: Schemas['TenantPage'];
@@ -353,25 +357,21 @@ export interface Calls {
     input: { team: string; query?: { limit?: string; cursor?: string; since?: string; until?: string; tenants?: 'existing' | 'deleted' } };
     output: Schemas['AvailabilityPage'];
   };
-  listTeamDeletedTenants: {
-    input: { team: string; query?: { limit?: string; cursor?: string } };
-    output: Schemas['DeletedTenantPage'];
-  };
-  dryRunForTeam: {
-    input: { team: string; body: OrText<Schemas['DryRunRequest']> };
-    output: Schemas['DryRun'];
-  };
-  listTeamUsage: {
-    input: { team: string; query: { limit?: string; cursor?: string; month: string; tenants?: 'existing' | 'deleted' } };
-    output: Schemas['UsagePage'];
-  };
   restoreTeamTenant: {
     input: { team: string; tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['RestoreRequest']> };
     output: Schemas['Restore'];
   };
+  listTeamDeletedTenants: {
+    input: { team: string; query?: { limit?: string; cursor?: string } };
+    output: Schemas['DeletedTenantPage'];
+  };
   restoreTeamLife: {
     input: { team: string; tenantId: string; lifeId: string; query?: { ifId?: string }; body: OrText<Schemas['RestoreRequest']> };
     output: Schemas['Restore'];
+  };
+  listTeamUsage: {
+    input: { team: string; query: { limit?: string; cursor?: string; month: string; tenants?: 'existing' | 'deleted' } };
+    output: Schemas['UsagePage'];
   };
   getOpenApi: {
     input: Record<string, never>;
@@ -424,11 +424,11 @@ export interface Lists {
   listAvailability: Calls['listAvailability']['output']['items'][number];
   getLogs: Calls['getLogs']['output']['items'][number];
   getMemberMetrics: Calls['getMemberMetrics']['output']['items'][number];
-  listSlowRequests: Calls['listSlowRequests']['output']['items'][number];
   listBackups: Calls['listBackups']['output']['backups'][number];
   listBackupsOfLife: Calls['listBackupsOfLife']['output']['backups'][number];
   listDeletedTenants: Calls['listDeletedTenants']['output']['items'][number];
   listLives: Calls['listLives']['output']['items'][number];
+  listSlowRequests: Calls['listSlowRequests']['output']['items'][number];
   listCredentials: Calls['listCredentials']['output']['certificates'][number];
   listTeams: Calls['listTeams']['output']['items'][number];
   listUsage: Calls['listUsage']['output']['items'][number];

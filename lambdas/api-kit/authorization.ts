@@ -1,24 +1,13 @@
 import { BlockList, isIPv4 } from 'node:net';
-import { accessRoles, roleIncludes } from '../../contracts/api/access/roles.ts';
+import { roleIncludes } from '../../contracts/api/access/roles.ts';
+import { accessRoles } from '../../contracts/api/access/route-access.ts';
 import { userOfSegment } from '../features/2-records/certificates/client-user.ts';
 import type { Caller, CallerAuthority } from './caller.ts';
+import type { Endpoint } from './endpoint.ts';
 import { ApiError } from './problem.ts';
 import { requireOfTeam } from './team-scope.ts';
 
 type Reach = Pick<Caller, 'authority' | 'team'>;
-
-/** Open to every caller that the gateway admits, because the responses contain no tenant data. */
-const open = ['/v1/versions', '/v1/openapi.json'];
-/** It checks the caller's access to each tenant in its body. */
-const dryRunPath = '/v1/dry-run';
-/** These routes return only the tenants that the caller may access. */
-const filtered = [
-  'GET /v1/tenants',
-  'GET /v1/availability',
-  'GET /v1/usage',
-  'GET /v1/teams',
-  'GET /v1/lives',
-];
 
 /**
  * Access to the backups of deleted tenants needs a separate permission. These routes are outside the tenant's path, so
@@ -26,17 +15,14 @@ const filtered = [
  */
 const deletedTenantsPath = /\/lives(\/|$)/;
 
-/** These routes name a tenant, but are for administrators: they move records and CA keys between deployments. */
-const forAdministrators = ['/v1/rebuild/', '/v1/sources/', '/v1/moves/'];
-
 /**
- * Checks that the caller may use this route, before any part of the request is read. A route without a tenant in its
- * path is restricted to administrators unless it is on one of the lists above.
+ * Checks that the caller may use this route, before any part of the request is read. `withinTeam` checks the routes of a
+ * team.
  * @throws ApiError `not-allowed`
  */
 export function requireAuthority(
   { authority }: Caller,
-  route: { readonly method: string; readonly path: string },
+  route: Pick<Endpoint, 'method' | 'path' | 'access'>,
   tenantId: string | undefined,
 ): void {
   if (authority.kind === 'all') return;
@@ -47,13 +33,10 @@ export function requireAuthority(
       `${name} gives access to deleted tenants, whose names may have been reused. It requires a token with the scope "${authority.rule.livesScope}".`,
     );
   }
-  if (route.path.includes('{tenantId}') && !forAdministrators.some((path) => route.path.startsWith(path))) {
+  const { scope } = route.access;
+  if (scope === 'tenant' || scope === 'tenant-and-clone')
     requireTenantAuthority({ authority }, tenantId ?? '');
-    return;
-  }
-  if (route.path === dryRunPath) return;
-  // `withinTeam` checks the other routes of a team.
-  if (route.path.includes('{team}') || open.includes(route.path) || filtered.includes(name)) return;
+  if (scope !== 'deployment') return;
   throw new ApiError(
     'not-allowed',
     `${name} applies to all tenants and requires a token with the scope "${authority.rule.adminScope}".`,

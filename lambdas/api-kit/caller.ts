@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type AccessRole, accessRoles } from '../../contracts/api/access/roles.ts';
+import { type AccessRole, accessRoles } from '../../contracts/api/access/route-access.ts';
 import { userSegment } from '../../contracts/api/access/user-segment.ts';
 import { shown } from '../../contracts/api/plain-text.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import type { RouteAccess } from '../../contracts/api/access/route-access.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import type { Caller } from './caller.ts';
 import type { ApiDeps } from './deps.ts';
@@ -20,16 +21,23 @@ export interface BodyReader<B> {
   readonly read: (raw: unknown, deps: ApiDeps) => { value: B; problems: readonly FieldProblem[] };
 }
 
+interface TeamRoute {
+  readonly operationId: string;
+  /** With a summary, the route is derived below `/v1/teams/{team}`. Without one, it has its own declaration. */
+  readonly summary?: string;
+}
+
 /**
- * One route: its input, its responses and its handler. The OpenAPI document is generated from these definitions.
- * `@hono/zod-openapi` is not used, because it inlines every schema and stops validating at the first invalid part of a
- * request.
+ * One route: its access, its input, its responses and its handler. The OpenAPI document is generated from these
+ * definitions. `@hono/zod-openapi` is not used, because it inlines every schema and stops validating at the first invalid
+ * part of a request.
  */
 export interface Endpoint<P = unknown, Q = unknown, B = unknown> {
   readonly method: 'get' | 'put' | 'patch' | 'post' | 'delete';
   /** With parameters in braces, e.g. `/v1/tenants/{tenantId}`. */
   readonly path: string;
   readonly operationId: string;
+  readonly access: RouteAccess<TeamRoute>;
   readonly summary: string;
   readonly description?: string;
   readonly params: z.ZodType<P>;

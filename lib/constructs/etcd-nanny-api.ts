@@ -1,7 +1,8 @@
 import { Fn, Stack, Token } from 'aws-cdk-lib';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
-import type { AccessRole, RoleScope } from '../../contracts/api/access/roles.ts';
+import type { RoleScope } from '../../contracts/api/access/roles.ts';
+import type { AccessRole } from '../../contracts/api/access/route-access.ts';
 import { stageOf } from '../../contracts/api/access/stage.ts';
 import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../policies/api-roles.ts';
 import { teamRoles } from '../policies/team-roles.ts';

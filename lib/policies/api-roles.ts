@@ -1,4 +1,5 @@
-import { type AccessRole, type RoleScope, resourcesOfRole } from '../../contracts/api/access/roles.ts';
+import { type RoleScope, resourcesOfRole } from '../../contracts/api/access/roles.ts';
+import type { AccessRole } from '../../contracts/api/access/route-access.ts';
 import { stageArnOf } from '../../contracts/api/access/stage.ts';
 import { userSegment } from '../../contracts/api/access/user-segment.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';

@@ -14,6 +14,7 @@ interface Parameter {
 /** The parts of an OpenAPI operation that the client needs. */
 export interface Operation {
   readonly operationId: string;
+  readonly 'x-access': object;
   readonly parameters: readonly Parameter[];
   readonly requestBody?: Content & { readonly required: boolean };
   readonly responses: Readonly<Record<string, Content>>;

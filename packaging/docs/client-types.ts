@@ -135,3 +135,15 @@ ${shapes.join('')}  getOpenApi: {"method":"GET","path":"/v1/openapi.json","query
 };
 `;
 }
+
+/** Who may call each route, for IAM policies, tokens and the clients of teams. */
+export function routeAccess(): string {
+  const rows = readApi().calls.map(
+    ({ method, path, 'x-access': access }) => `  ${JSON.stringify({ method, path, ...access })},\n`,
+  );
+  return `${header}
+
+export const routeTable = [
+${rows.join('')}] as const;
+`;
+}

@@ -3,7 +3,7 @@ import { alarmsPage } from './alarms.ts';
 import { apiPage } from './api.ts';
 import { apiRoutes } from './api-routes.ts';
 import { cliPage, commandsPage } from './cli.ts';
-import { clientShapes, clientTypes } from './client-types.ts';
+import { clientShapes, clientTypes, routeAccess } from './client-types.ts';
 import { conditionsPage } from './conditions.ts';
 import { consoleSettings } from './console-settings.ts';
 import { constructProps } from './construct-props.ts';
@@ -16,6 +16,7 @@ import { terraformFields, terraformPage } from './terraform.ts';
 
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'console/model/generated/settings.json': consoleSettings,
+  'contracts/api/access/generated/routes.ts': routeAccess,
   'docs/development/activities.md': activitiesPage,
   'docs/reference/alarms.md': alarmsPage,
   'docs/reference/api.md': apiPage,

@@ -1,4 +1,4 @@
-import { accessRoles } from '../../../contracts/api/access/roles.ts';
+import { accessRoles } from '../../../contracts/api/access/route-access.ts';
 import { isPrivateUrl, privateStage } from '../../../contracts/api/access/stage.ts';
 import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../../../lib/policies/api-roles.ts';
 import { teamRoles } from '../../../lib/policies/team-roles.ts';

@@ -34,6 +34,22 @@ export const routes = {
     { query?: { limit?: string; cursor?: string } },
     Answer<'TenantPage'>
   >('GET', '/v1/tenants'),
+  pauseTenant: route<
+    { tenantId: string; query?: { ifId?: string }; body?: Body<'ReasonRequest'> },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/pause'),
+  resumeTenant: route<
+    { tenantId: string; query?: { ifId?: string } },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/resume'),
+  hibernateTenant: route<
+    { tenantId: string; query?: { ifId?: string } },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/hibernate'),
+  wakeTenant: route<
+    { tenantId: string; query?: { ifId?: string } },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/wake'),
   listOperations: route<
     { tenantId: string; query?: { limit?: string; cursor?: string; ifId?: string } },
     Answer<'OperationPage'>
@@ -66,10 +82,6 @@ export const routes = {
     { tenantId: string; query?: { since?: string; step?: '10' | '300'; cursor?: string; ifId?: string } },
     Answer<'MemberMetricsPage'>
   >('GET', '/v1/tenants/{tenantId}/metrics'),
-  listSlowRequests: route<
-    { tenantId: string; query?: { since?: string; cursor?: string; ifId?: string } },
-    Answer<'SlowRequestPage'>
-  >('POST', '/v1/tenants/{tenantId}/credentials/data/slow-requests'),
   replaceMember: route<
     { tenantId: string; member: string; query?: { ifId?: string }; body?: Body<'ReplaceRequest'> },
     Answer<'TenantAndOperation'>
@@ -78,30 +90,6 @@ export const routes = {
     { tenantId: string; member: string; query?: { ifId?: string } },
     Answer<'TenantAndOperation'>
   >('POST', '/v1/tenants/{tenantId}/members/{member}/trust'),
-  pauseTenant: route<
-    { tenantId: string; query?: { ifId?: string }; body?: Body<'ReasonRequest'> },
-    Answer<'TenantAndOperation'>
-  >('POST', '/v1/tenants/{tenantId}/pause'),
-  resumeTenant: route<
-    { tenantId: string; query?: { ifId?: string } },
-    Answer<'TenantAndOperation'>
-  >('POST', '/v1/tenants/{tenantId}/resume'),
-  approveRecovery: route<
-    { tenantId: string; query?: { ifId?: string }; body?: Body<'ApproveRequest'> },
-    Answer<'TenantAndOperation'>
-  >('POST', '/v1/tenants/{tenantId}/recovery/approve'),
-  acknowledgeLosses: route<
-    { tenantId: string; query?: { ifId?: string }; body?: Body<'AcknowledgeRequest'> },
-    Answer<'Acknowledgement'>
-  >('POST', '/v1/tenants/{tenantId}/losses/acknowledge'),
-  rotateCertificateAuthority: route<
-    { tenantId: string; query?: { ifId?: string }; body?: Body<'RotateRequest'> },
-    Answer<'TenantAndOperation'>
-  >('POST', '/v1/tenants/{tenantId}/ca/rotate'),
-  grantUpload: route<
-    { tenantId: string; query?: { ifId?: string }; body: Body<'UploadRequest'> },
-    Answer<'Upload'>
-  >('POST', '/v1/tenants/{tenantId}/uploads'),
   prepareMigration: route<
     { tenantId: string; query?: { ifId?: string }; body?: Body<'MigrationPrepareRequest'> },
     Answer<'Tenant'>
@@ -146,6 +134,14 @@ export const routes = {
     { tenantId: string; query?: { ifId?: string }; body: Body<'DepartureRequest'> },
     Answer<'Tenant'>
   >('PUT', '/v1/moves/{tenantId}/departure'),
+  approveRecovery: route<
+    { tenantId: string; query?: { ifId?: string }; body?: Body<'ApproveRequest'> },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/recovery/approve'),
+  acknowledgeLosses: route<
+    { tenantId: string; query?: { ifId?: string }; body?: Body<'AcknowledgeRequest'> },
+    Answer<'Acknowledgement'>
+  >('POST', '/v1/tenants/{tenantId}/losses/acknowledge'),
   takeBackup: route<
     { tenantId: string; query?: { ifId?: string }; body?: Body<'BackupRequest'> },
     Answer<'TenantAndOperation'>
@@ -210,18 +206,14 @@ export const routes = {
     { tenantId: string; query?: { asOf?: string; ifId?: string }; body: Body<'DataAccessRequest'> },
     Answer<'DataAccess'>
   >('POST', '/v1/tenants/{tenantId}/credentials/data'),
+  listSlowRequests: route<
+    { tenantId: string; query?: { since?: string; cursor?: string; ifId?: string } },
+    Answer<'SlowRequestPage'>
+  >('POST', '/v1/tenants/{tenantId}/credentials/data/slow-requests'),
   recordUndo: route<
     { tenantId: string; query?: { ifId?: string }; body: Body<'UndoRequest'> },
     Answer<'UndoEvent'>
   >('POST', '/v1/tenants/{tenantId}/undo'),
-  hibernateTenant: route<
-    { tenantId: string; query?: { ifId?: string } },
-    Answer<'TenantAndOperation'>
-  >('POST', '/v1/tenants/{tenantId}/hibernate'),
-  wakeTenant: route<
-    { tenantId: string; query?: { ifId?: string } },
-    Answer<'TenantAndOperation'>
-  >('POST', '/v1/tenants/{tenantId}/wake'),
   getUsers: route<
     { tenantId: string; query?: { ifId?: string } },
     Answer<'UserList'>
@@ -230,6 +222,10 @@ export const routes = {
     { tenantId: string; query?: { ifId?: string }; body: Body<'UsersRequest'> },
     Answer<'TenantAndOperation'>
   >('PATCH', '/v1/tenants/{tenantId}/users'),
+  rotateCertificateAuthority: route<
+    { tenantId: string; query?: { ifId?: string }; body?: Body<'RotateRequest'> },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/ca/rotate'),
   issueCredentials: route<
     { tenantId: string; query?: { ifId?: string }; body: Body<'CredentialsRequest'> },
     Answer<'Credentials'>
@@ -238,14 +234,14 @@ export const routes = {
     { tenantId: string; query?: { ifId?: string } },
     Answer<'CredentialsList'>
   >('GET', '/v1/tenants/{tenantId}/credentials'),
-  issueUserCertificate: route<
-    { tenantId: string; user: string; query?: { ifId?: string }; body: Body<'UserCertificateRequest'> },
-    Answer<'Credentials'>
-  >('POST', '/v1/tenants/{tenantId}/credentials/users/{user}/certificate'),
   getRenewalState: route<
     { tenantId: string; user: string; query?: { serialNumber?: string; ifId?: string } },
     Answer<'RenewalState'>
   >('GET', '/v1/tenants/{tenantId}/credentials/users/{user}/certificate'),
+  issueUserCertificate: route<
+    { tenantId: string; user: string; query?: { ifId?: string }; body: Body<'UserCertificateRequest'> },
+    Answer<'Credentials'>
+  >('POST', '/v1/tenants/{tenantId}/credentials/users/{user}/certificate'),
   reportCertificateUse: route<
     { tenantId: string; user: string; query?: { ifId?: string }; body: Body<'CertificateUseRequest'> },
     Answer<'CertificateUse'>
@@ -270,6 +266,10 @@ export const routes = {
     { tenantId: string; query?: { ifId?: string }; body?: Body<'TunnelRequest'> },
     Answer<'Tunnel'>
   >('POST', '/v1/tenants/{tenantId}/tunnel'),
+  grantUpload: route<
+    { tenantId: string; query?: { ifId?: string }; body: Body<'UploadRequest'> },
+    Answer<'Upload'>
+  >('POST', '/v1/tenants/{tenantId}/uploads'),
   getVersions: route<
     Record<string, never>,
     Answer<'Versions'>
@@ -346,6 +346,10 @@ export const routes = {
     { bucket: string; tenantId: string; query?: { ifId?: string }; body?: Body<'FailoverRequest'> },
     Answer<'Failover'>
   >('POST', '/v1/sources/{bucket}/tenants/{tenantId}/restore'),
+  dryRunForTeam: route<
+    { team: string; body: Body<'DryRunRequest'> },
+    Answer<'DryRun'>
+  >('POST', '/v1/teams/{team}/dry-run'),
   listTeamTenants: route<
     { team: string; query?: { limit?: string; cursor?: string } },
     Answer<'TenantPage'>
@@ -354,24 +358,20 @@ export const routes = {
     { team: string; query?: { limit?: string; cursor?: string; since?: string; until?: string; tenants?: 'existing' | 'deleted' } },
     Answer<'AvailabilityPage'>
   >('GET', '/v1/teams/{team}/availability'),
-  listTeamDeletedTenants: route<
-    { team: string; query?: { limit?: string; cursor?: string } },
-    Answer<'DeletedTenantPage'>
-  >('GET', '/v1/teams/{team}/lives'),
-  dryRunForTeam: route<
-    { team: string; body: Body<'DryRunRequest'> },
-    Answer<'DryRun'>
-  >('POST', '/v1/teams/{team}/dry-run'),
-  listTeamUsage: route<
-    { team: string; query: { limit?: string; cursor?: string; month: string; tenants?: 'existing' | 'deleted' } },
-    Answer<'UsagePage'>
-  >('GET', '/v1/teams/{team}/usage'),
   restoreTeamTenant: route<
     { team: string; tenantId: string; query?: { ifId?: string }; body: Body<'RestoreRequest'> },
     Answer<'Restore'>
   >('POST', '/v1/teams/{team}/tenants/{tenantId}/restore'),
+  listTeamDeletedTenants: route<
+    { team: string; query?: { limit?: string; cursor?: string } },
+    Answer<'DeletedTenantPage'>
+  >('GET', '/v1/teams/{team}/lives'),
   restoreTeamLife: route<
     { team: string; tenantId: string; lifeId: string; query?: { ifId?: string }; body: Body<'RestoreRequest'> },
     Answer<'Restore'>
   >('POST', '/v1/teams/{team}/lives/{tenantId}/{lifeId}/restore'),
+  listTeamUsage: route<
+    { team: string; query: { limit?: string; cursor?: string; month: string; tenants?: 'existing' | 'deleted' } },
+    Answer<'UsagePage'>
+  >('GET', '/v1/teams/{team}/usage'),
 };

@@ -1,42 +1,5 @@
-export const accessRoles = ['viewer', 'operator', 'renewer'] as const;
-export type AccessRole = (typeof accessRoles)[number];
-
-const viewer = ['GET ', 'GET /*'];
-
-/**
- * What each role may call below the path of a tenant. IAM policies and tokens both follow from this. No GET returns values
- * or credentials. An operator cannot restore, because a clone would give the data to the owner of another name.
- *
- * A `*` in an IAM resource crosses slashes, so a route that grants access to data must end in a fixed word, and must not
- * use GET.
- */
-const grants: Readonly<Record<AccessRole, readonly string[]>> = {
-  viewer,
-  operator: [
-    ...viewer,
-    'PATCH /settings',
-    ...[
-      ...[
-        'pause',
-        'resume',
-        'hibernate',
-        'wake',
-        'operations/*/cancel',
-        'members/*/replace',
-        'members/*/trust',
-      ],
-      ...['recovery/approve', 'losses/acknowledge', 'backups', 'backups/*/keep', 'drill'],
-      ...['ca/rotate', 'credentials/withdraw', 'credentials/dismiss'],
-    ].map((path) => `POST /${path}`),
-  ],
-  renewer: ['GET', 'POST', 'PUT'].map((method) => `${method} /credentials/users/{user}/certificate`),
-};
-
-/** They show all tenants. IAM cannot filter a response, so only a role for all tenants includes them. */
-const fleetPaths = ['/v1/tenants', '/v1/availability', '/v1/usage', '/v1/fleet', '/v1/fleet/*', '/v1/teams*'];
-
-/** A dry run can name any tenant in its body, and shows no more than the lists do. */
-const fleetDryRuns = ['POST/v1/dry-run', 'POST/v1/teams/*/dry-run'];
+import { routeTable } from './generated/routes.ts';
+import type { AccessRole, DescribedRoute } from './route-access.ts';
 
 export interface RoleScope {
   /** Names, prefixes such as `team-*`, or `*`. */
@@ -45,19 +8,48 @@ export interface RoleScope {
   readonly users?: readonly string[];
 }
 
-/** The ends of the role's IAM resources, such as `GET/v1/tenants/acme`. */
+export const describedRoutes: readonly DescribedRoute[] = routeTable;
+
+const matches = (resource: string, request: string): boolean =>
+  new RegExp(`^${resource.replaceAll('.', '\\.').replaceAll('*', '.*')}$`).test(request);
+
+const routesOf = (role: AccessRole, ...scopes: DescribedRoute['scope'][]): string[] =>
+  describedRoutes
+    .filter((route) => route.role === role && scopes.includes(route.scope))
+    .map(({ method, path }) => method + path);
+
+/** A parameter without a value becomes `*`. */
+const fill = (route: string, values: Readonly<Record<string, string>> = {}): string =>
+  route.replaceAll(/\{(\w+)\}/g, (_, name: string) => values[name] ?? '*');
+
+/** Wildcards keep a policy short, and give it the reads that later releases add. */
+function withWildcards(routes: readonly string[], wildcards: readonly string[]): string[] {
+  const others = routes.filter((route) => !wildcards.some((wildcard) => matches(wildcard, route)));
+  const reads = others.filter((route) => route.startsWith('GET'));
+  return [...reads, ...wildcards, ...others.filter((route) => !reads.includes(route))];
+}
+
+/** The ends of the role's IAM resources, such as `GET/v1/tenants/acme`. The roles of tokens follow from them too. */
 export function resourcesOfRole(role: AccessRole, { tenants, users = [] }: RoleScope): string[] {
-  const shared =
-    role === 'renewer'
-      ? []
-      : ['/v1/versions', '/v1/openapi.json', ...(tenants.includes('*') ? fleetPaths : [])];
-  const own = tenants
-    .flatMap((tenant) => grants[role].map((grant) => grant.replace(' ', `/v1/tenants/${tenant}`)))
-    .flatMap((resource) =>
-      role === 'renewer' ? users.map((user) => resource.replace('{user}', user)) : resource,
-    );
-  const dryRuns = role !== 'renewer' && tenants.includes('*') ? fleetDryRuns : [];
-  return [...new Set([...shared.map((path) => `GET${path}`), ...dryRuns, ...own])];
+  if (role === 'renewer') {
+    const ofTenant = (tenantId: string) =>
+      routesOf(role, 'tenant').flatMap((route) => users.map((user) => fill(route, { tenantId, user })));
+    return [...new Set(tenants.flatMap(ofTenant))];
+  }
+  const open = [...routesOf('viewer', 'none'), 'GET/v1/openapi.json'];
+  // IAM cannot filter a response or read a body, so only a role for all tenants includes these.
+  const fleet = tenants.includes('*')
+    ? withWildcards(routesOf('viewer', 'filtered', 'team', 'deployment'), ['GET/v1/fleet/*', 'GET/v1/teams*'])
+    : [];
+  const own = withWildcards(
+    [...routesOf('viewer', 'tenant'), ...routesOf(role, 'tenant')],
+    ['GET/v1/tenants/{tenantId}/*'],
+  );
+  const resources = [
+    ...[...open, ...fleet].map((route) => fill(route)),
+    ...tenants.flatMap((tenantId) => own.map((route) => fill(route, { tenantId }))),
+  ];
+  return [...new Set(resources)];
 }
 
 /** Whether the role includes a request for some tenant. */
@@ -67,6 +59,4 @@ export const roleIncludes = (
   path: string,
   users: readonly string[],
 ): boolean =>
-  resourcesOfRole(role, { tenants: ['*'], users }).some((resource) =>
-    new RegExp(`^${resource.replaceAll('.', '\\.').replaceAll('*', '.*')}$`).test(`${method}${path}`),
-  );
+  resourcesOfRole(role, { tenants: ['*'], users }).some((resource) => matches(resource, method + path));

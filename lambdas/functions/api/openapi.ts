@@ -299,6 +299,7 @@ export const refusalsOf = ({ path, refusals }: Pick<Endpoint, 'path' | 'refusals
 ];
 
 function describe(endpoint: Endpoint) {
+  const { access } = endpoint;
   const isWrite = endpoint.method !== 'get' && !endpoint.changesNothing;
   const key = {
     name: 'Idempotency-Key',
@@ -337,6 +338,7 @@ function describe(endpoint: Endpoint) {
   return {
     operationId: endpoint.operationId,
     summary: endpoint.summary,
+    'x-access': { ...access, ...('forTeam' in access && { forTeam: access.forTeam.operationId }) },
     ...(endpoint.description ? { description: endpoint.description } : {}),
     parameters: [
       ...parameters(endpoint.params, 'path'),

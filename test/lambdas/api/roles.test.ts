@@ -167,6 +167,16 @@ test('every route has a row', () => {
   expect(Object.keys(permitted).sort()).toEqual(all.toSorted());
 });
 
+test('no wildcard gives a role a route that is declared for another', async () => {
+  const declaredFor = (...roles: string[]) =>
+    all.filter((_, index) => roles.includes(endpoints[index]!.access.role));
+  const renewals = 'GET /v1/tenants/{tenantId}/credentials/users/{user}/certificate';
+  for (const role of ['viewer', 'operator']) {
+    const routes = await admitted(await withPolicy(`${role} *`));
+    expect(routes.filter((name) => name !== renewals)).toEqual(declaredFor('viewer', role));
+  }
+});
+
 test.each([
   ['viewer acme', 'v'],
   ['viewer acm*', 'v'],

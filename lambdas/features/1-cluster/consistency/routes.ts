@@ -24,6 +24,7 @@ export const trustMember = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/members/{member}/trust',
   operationId: 'trustMember',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Choose the copy of the data to keep',
   description:
     'For a tenant whose members have different data, if neither independent members nor a verified backup show ' +

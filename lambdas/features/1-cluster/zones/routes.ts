@@ -34,6 +34,7 @@ export const listZones = endpoint({
   method: 'get',
   path,
   operationId: 'listZones',
+  access: { role: 'viewer', scope: 'deployment' },
   summary: 'List the Availability Zones with their states and failures',
   description:
     'At most one zone is closed: automatically (`outage`) or by an operator (`evacuating`). `failed` counts the ' +
@@ -66,6 +67,7 @@ export const evacuateZone = endpoint({
   ...stateChangeRoute,
   path: `${path}/{zone}/evacuate`,
   operationId: 'evacuateZone',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Move all members out of a zone',
   description: `${zoneEffects.evacuate} Returns 409 while another zone is closed or failing.`,
   handle: ({ params, body }, context) => setState(context, params.zone, 'evacuating', body.reason),
@@ -75,6 +77,7 @@ export const resumeZone = endpoint({
   ...stateChangeRoute,
   path: `${path}/{zone}/resume`,
   operationId: 'resumeZone',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Reopen a zone after an evacuation or an outage',
   description: zoneEffects.resume,
   handle: ({ params, body }, context) => setState(context, params.zone, 'open', body.reason),

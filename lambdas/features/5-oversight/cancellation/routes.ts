@@ -18,6 +18,7 @@ export const cancelOperation = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/operations/{operationId}/cancel',
   operationId: 'cancelOperation',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Cancel an operation',
   description:
     'An operation that is waiting or has changed nothing yet ends immediately (200), with state `failed` and a ' +

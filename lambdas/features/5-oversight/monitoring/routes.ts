@@ -23,6 +23,7 @@ export const acknowledgeLosses = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/losses/acknowledge',
   operationId: 'acknowledgeLosses',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Acknowledge that a recovery has lost writes',
   description:
     "Removes the entries from the tenant's `losses`, and their alarms. The timeline records the caller, and the " +

@@ -17,6 +17,7 @@ export const listTeams = endpoint({
   method: 'get',
   path: '/v1/teams',
   operationId: 'listTeams',
+  access: { role: 'viewer', scope: 'filtered', forTeam: { operationId: 'getTeam' } },
   summary: 'List the teams with their limits, usage and estimated cost',
   description:
     'In the order of the setting `teams`. Without that setting, the list is empty. With a token, it has only the teams whose prefixes the token covers.',
@@ -34,6 +35,7 @@ export const getTeam = endpoint({
   method: 'get',
   path: '/v1/teams/{team}',
   operationId: 'getTeam',
+  access: { role: 'viewer', scope: 'team' },
   summary: 'Get the limits, usage and estimated cost of a team',
   params: z.strictObject({ team: z.string().max(64) }),
   query: noQuery,

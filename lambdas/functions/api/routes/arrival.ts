@@ -45,6 +45,7 @@ export const exportCa = endpoint({
   method: 'post',
   path: '/v1/moves/{tenantId}/ca',
   operationId: 'exportCa',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: "Get a tenant's CA, with its private key, for a move",
   description: 'The timeline records the caller.',
   params: tenantParams,
@@ -75,6 +76,7 @@ export const issueForMove = endpoint({
   method: 'post',
   path: '/v1/moves/{tenantId}/credentials',
   operationId: 'issueForMove',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Issue a certificate for root with which a move reaches the old tenant',
   description:
     'It is valid for 12 hours, and is not on the list of certificates. Unlike the other routes for certificates, this one works after the cutover. The timeline records the caller.',
@@ -113,6 +115,7 @@ export const returnCertificates = endpoint({
   method: 'put',
   path: '/v1/moves/{tenantId}/ca',
   operationId: 'returnCertificates',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Add the certificates that the new tenant of an aborted move has issued or revoked',
   description: "The body is the new tenant's answer to `exportCa`. The CA of the old tenant stays the same.",
   params: tenantParams,
@@ -174,6 +177,7 @@ export const putArrival = endpoint({
   method: 'put',
   path: '/v1/moves/{tenantId}/arrival',
   operationId: 'putArrival',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Create the new tenant of a move',
   description:
     'Like `putTenant` with `migrateFrom`, but the tenant gets the CA from `exportCa`, unless it leaves its team. Send it again once the old ' +

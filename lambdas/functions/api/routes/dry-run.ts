@@ -68,6 +68,14 @@ export const dryRun = endpoint({
   method: 'post',
   path: '/v1/dry-run',
   operationId: 'dryRun',
+  access: {
+    role: 'viewer',
+    scope: 'filtered',
+    forTeam: {
+      operationId: 'dryRunForTeam',
+      summary: "Check a list of a team's new and changed tenants, and change nothing",
+    },
+  },
   summary: 'Check a list of new and changed tenants, and change nothing',
   description:
     'Each change is decided as its own request would be now, after the accepted changes before it. Their sum counts against ' +

@@ -80,11 +80,12 @@ import { patchSettings, patchTenant } from './patch-tenant.ts';
 import { putTenant } from './put-tenant.ts';
 import { getTenant, listTenants } from './read-tenants.ts';
 import { patchStackResources } from './stack-resources.ts';
-import { teamScopedRoutes } from './team-scoped.ts';
+import { teamRouteOf } from './team-scoped.ts';
 import { changeUsers, getUsers } from './users.ts';
 import { getVersions } from './versions.ts';
 
-export const endpoints: readonly Endpoint[] = [
+/** The OpenAPI document and the resources of IAM policies have this order. */
+const declared: readonly Endpoint[] = [
   putTenant,
   getTenant,
   patchTenant,
@@ -93,6 +94,10 @@ export const endpoints: readonly Endpoint[] = [
   patchStackResources,
   deleteTenant,
   listTenants,
+  pauseTenant,
+  resumeTenant,
+  hibernateTenant,
+  wakeTenant,
   listOperations,
   getOperation,
   cancelOperation,
@@ -101,15 +106,8 @@ export const endpoints: readonly Endpoint[] = [
   listAvailability,
   getLogs,
   getMemberMetrics,
-  listSlowRequests,
   replaceMember,
   trustMember,
-  pauseTenant,
-  resumeTenant,
-  approveRecovery,
-  acknowledgeLosses,
-  rotateCa,
-  grantUpload,
   prepareMigration,
   beginAttempt,
   restoreCopy,
@@ -121,6 +119,8 @@ export const endpoints: readonly Endpoint[] = [
   returnCertificates,
   putArrival,
   putDeparture,
+  approveRecovery,
+  acknowledgeLosses,
   takeBackup,
   listBackups,
   keepBackup,
@@ -137,14 +137,14 @@ export const endpoints: readonly Endpoint[] = [
   downloadBackup,
   downloadLife,
   readData,
+  listSlowRequests,
   recordUndo,
-  hibernateTenant,
-  wakeTenant,
   getUsers,
   changeUsers,
+  rotateCa,
   postCredentials,
-  issueUserCertificate,
   getRenewalState,
+  issueUserCertificate,
   reportCertificateUse,
   acceptCredentials,
   listCredentials,
@@ -152,6 +152,7 @@ export const endpoints: readonly Endpoint[] = [
   dismissCredentials,
   getConnection,
   openTunnel,
+  grantUpload,
   getVersions,
   listTeams,
   listUsage,
@@ -171,5 +172,6 @@ export const endpoints: readonly Endpoint[] = [
   listSources,
   listSourceTenants,
   restoreFromSource,
-  ...teamScopedRoutes,
 ];
+
+export const endpoints: readonly Endpoint[] = [...declared, ...declared.flatMap(teamRouteOf)];

@@ -18,6 +18,7 @@ export const patchTenant = endpoint({
   method: 'patch',
   path: '/v1/tenants/{tenantId}',
   operationId: 'patchTenant',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Change part of the spec of a tenant',
   description:
     `Changing \`members\` starts a \`scale\` operation. Changing ${named(resized)} (with or without \`members\`) starts a ` +
@@ -48,6 +49,7 @@ export const patchSettings = endpoint({
   ...(patchTenant as Endpoint<{ tenantId: string }, unknown, ReturnType<typeof readPatchBody>['value']>),
   path: '/v1/tenants/{tenantId}/settings',
   operationId: 'patchSettings',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Change part of the spec, except for the fields that give access to the data',
   description:
     'Like `patchTenant`, but it refuses `clientCas`, `auth` and `users`, and a retention under which a snapshot expires sooner. IAM cannot see a body, so operators need a path of their own.',

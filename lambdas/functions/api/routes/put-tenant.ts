@@ -43,6 +43,7 @@ export const putTenant = endpoint({
   method: 'put',
   path: '/v1/tenants/{tenantId}',
   operationId: 'putTenant',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Create a tenant, or change an existing one to this spec',
   description:
     'Creating a tenant returns 202 with its `create` operation. Repeating the request returns 200 with the ' +

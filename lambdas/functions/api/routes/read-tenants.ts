@@ -9,6 +9,7 @@ export const getTenant = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}',
   operationId: 'getTenant',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'Get a tenant: spec, status, members and current operation',
   description:
     '`requests` says which requests the tenant accepts now, and `cancellations` which open operations can be ' +
@@ -26,6 +27,11 @@ export const listTenants = endpoint({
   method: 'get',
   path: '/v1/tenants',
   operationId: 'listTenants',
+  access: {
+    role: 'viewer',
+    scope: 'filtered',
+    forTeam: { operationId: 'listTeamTenants', summary: "List a team's tenants, sorted by name" },
+  },
   summary: 'List tenants, sorted by name',
   description:
     'The list reflects changes within about a second, and each entry shows the current state of its tenant. With ' +

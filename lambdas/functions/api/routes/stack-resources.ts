@@ -23,6 +23,7 @@ export const patchStackResources = endpoint({
   method: 'patch',
   path: '/v1/tenants/{tenantId}/stack-resources',
   operationId: 'patchStackResources',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Record which CloudFormation resources manage a tenant',
   description:
     'The construct `EtcdTenant` calls this, so that its removal does not delete a tenant that another resource has ' +

@@ -58,6 +58,7 @@ export const getUsers = endpoint({
   method: 'get',
   path,
   operationId: 'getUsers',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'List the etcd users of the spec',
   description: 'The list has neither root nor the users that were made in etcd itself.',
   params: tenantParams,
@@ -89,6 +90,7 @@ export const changeUsers = endpoint({
   method: 'patch',
   path,
   operationId: 'changeUsers',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Add, change or remove individual etcd users',
   description:
     'Each named user gets exactly the prefixes that are sent, and null removes it. Other users and omitted passwords ' +

@@ -8,6 +8,7 @@ export const getVersions = endpoint({
   method: 'get',
   path: '/v1/versions',
   operationId: 'getVersions',
+  access: { role: 'viewer', scope: 'none' },
   summary: 'List the etcd versions that this deployment offers, and its release',
   params: z.strictObject({}),
   query: noQuery,

@@ -26,6 +26,7 @@ export const pauseTenant = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/pause',
   operationId: 'pauseTenant',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Pause automation',
   description:
     'No new work begins, including repairs, until automation is resumed or the longest pause of the team has passed. A change of members that has begun first ' +
@@ -48,6 +49,7 @@ export const resumeTenant = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/resume',
   operationId: 'resumeTenant',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Resume automation',
   body: undefined,
   async handle({ params: { tenantId } }, context) {

@@ -66,6 +66,7 @@ export const listBackups = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/backups',
   operationId: 'listBackups',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'List full snapshots, newest first, and the restorable period',
   description: 'Also works for a deleted tenant while its backups are kept.',
   params: tenantParams,
@@ -91,6 +92,7 @@ export const listBackupsOfLife = endpoint({
   method: 'get',
   path: '/v1/lives/{tenantId}/{lifeId}/backups',
   operationId: 'listBackupsOfLife',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'List the full snapshots of a deleted tenant of this name',
   params: tenantParams.extend({ lifeId: ulidSchema }),
   query: noQuery,
@@ -143,6 +145,7 @@ export const takeBackup = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/backups',
   operationId: 'takeBackup',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Take a full snapshot now',
   description:
     'Full snapshots are taken automatically every `spec.backup.intervalMinutes`, and deltas are uploaded in ' +
@@ -182,6 +185,7 @@ export const proveBackup = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/drill',
   operationId: 'proveBackup',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Verify the newest backup now (run a drill)',
   description:
     'Drills run automatically every `spec.backup.drillHours`. A separate worker restores the newest full snapshot ' +

@@ -82,6 +82,7 @@ export const keepBackup = endpoint({
   ...keeping,
   path: '/v1/tenants/{tenantId}/backups/{backup}/keep',
   operationId: 'keepBackup',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Keep a full snapshot, given by its id or name',
   params,
   async handle({ params: { tenantId, backup }, body }, context) {
@@ -94,6 +95,7 @@ export const keepBackupOfLife = endpoint({
   ...keeping,
   path: '/v1/lives/{tenantId}/{lifeId}/backups/{backup}/keep',
   operationId: 'keepBackupOfLife',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Keep a full snapshot of a deleted tenant of this name',
   params: params.extend({ lifeId: ulidSchema }),
   async handle({ params: { tenantId, lifeId, backup }, body }, context) {
@@ -114,6 +116,7 @@ export const releaseBackup = endpoint({
   ...release,
   path: '/v1/tenants/{tenantId}/backups/{backup}/release',
   operationId: 'releaseBackup',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Stop keeping a full snapshot',
   params,
   async handle({ params: { tenantId, backup } }, context) {
@@ -126,6 +129,7 @@ export const releaseBackupOfLife = endpoint({
   ...release,
   path: '/v1/lives/{tenantId}/{lifeId}/backups/{backup}/release',
   operationId: 'releaseBackupOfLife',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Stop keeping a full snapshot of a deleted tenant of this name',
   params: params.extend({ lifeId: ulidSchema }),
   async handle({ params: { tenantId, lifeId, backup } }, context) {

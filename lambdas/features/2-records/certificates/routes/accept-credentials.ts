@@ -27,6 +27,7 @@ export const acceptCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/accept',
   operationId: 'acceptCredentials',
+  access: { role: 'owner', scope: 'tenant' },
   summary: "Accept another tenant's client certificate",
   description:
     'For a client that uses one certificate for several clusters, such as kube-apiserver with its events in a ' +

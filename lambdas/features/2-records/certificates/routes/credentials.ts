@@ -50,6 +50,7 @@ export const postCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials',
   operationId: 'issueCredentials',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Issue a client certificate',
   description:
     'With a CSR, the private key never leaves the caller. Without a CSR, a key is generated and returned once. It ' +

@@ -28,6 +28,7 @@ export const dismissCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/dismiss',
   operationId: 'dismissCredentials',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Dismiss the expiry warning of a client certificate or a client CA',
   description:
     'For a certificate that is no longer needed. It stays valid until it expires, but is not listed in the ' +

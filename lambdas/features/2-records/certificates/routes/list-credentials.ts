@@ -44,6 +44,7 @@ export const listCredentials = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/credentials',
   operationId: 'listCredentials',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'List unexpired client certificates, newest first',
   description:
     'Returns the user, serial number and dates of each certificate, but not the certificate itself.',

@@ -69,6 +69,7 @@ export const revokeCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/withdraw',
   operationId: 'withdrawCredentials',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Revoke client certificates',
   description:
     'Revokes one certificate, by serial number or PEM, or all certificates of a user. All other certificates of the ' +

@@ -55,6 +55,7 @@ export const rotateCa = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/ca/rotate',
   operationId: 'rotateCertificateAuthority',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Rotate the certificate authority (CA)',
   description:
     'Rotation starts automatically at two thirds of the lifetime of the CA. First, every member is configured to ' +

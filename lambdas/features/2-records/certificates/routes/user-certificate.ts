@@ -54,6 +54,7 @@ export const getRenewalState = endpoint({
   method: 'get',
   path,
   operationId: 'getRenewalState',
+  access: { role: 'renewer', scope: 'tenant' },
   summary: "Get what decides whether a user's certificate needs an early renewal",
   params,
   query: z.strictObject({ serialNumber: serialNumberSchema.optional() }),
@@ -73,6 +74,7 @@ export const issueUserCertificate = endpoint({
   method: 'post',
   path,
   operationId: 'issueUserCertificate',
+  access: { role: 'renewer', scope: 'tenant' },
   summary: 'Issue or renew a client certificate for the user in the path',
   description:
     'A policy or a token can allow this route for one user alone. The lifetime is at most 30 days, or that of the ' +
@@ -144,6 +146,7 @@ export const reportCertificateUse = endpoint({
   method: 'put',
   path,
   operationId: 'reportCertificateUse',
+  access: { role: 'renewer', scope: 'tenant' },
   summary: 'Report whether a client uses a certificate of the user in the path',
   description:
     'A certificate that is not in use ends no expiry warning. One that has a holder causes a warning until that holder ' +

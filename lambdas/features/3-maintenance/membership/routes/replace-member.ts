@@ -16,6 +16,7 @@ export const replaceMember = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/members/{member}/replace',
   operationId: 'replaceMember',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Replace one member',
   description:
     'A new member joins in the same zone before the old member is removed, so redundancy never drops. An unhealthy ' +

@@ -8,6 +8,7 @@ export const getQueue = endpoint({
   method: 'get',
   path: '/v1/fleet/queue',
   operationId: 'getQueue',
+  access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the repairs and planned work that wait for their turn, with estimates',
   description:
     'Recoveries never wait. Repairs start at a limited rate, and planned work starts only while no repair waits. ' +

@@ -28,6 +28,7 @@ export const deleteTenant = endpoint({
   method: 'delete',
   path: '/v1/tenants/{tenantId}',
   operationId: 'deleteTenant',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Delete a tenant and its cluster',
   description:
     'The cluster is stopped first, and a final backup with every acknowledged write is taken. Nothing is removed ' +

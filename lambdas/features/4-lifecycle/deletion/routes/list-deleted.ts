@@ -40,6 +40,14 @@ export const listDeletedTenants = endpoint({
   method: 'get',
   path: '/v1/lives',
   operationId: 'listDeletedTenants',
+  access: {
+    role: 'owner',
+    scope: 'filtered',
+    forTeam: {
+      operationId: 'listTeamDeletedTenants',
+      summary: "List a team's deleted tenants, sorted by name",
+    },
+  },
   summary: 'List the deleted tenants, sorted by name, with their remaining backups and their cost',
   description:
     'Deleted tenants are listed for 35 days, and while they have kept snapshots. `limit` counts names: all deleted ' +

@@ -19,6 +19,7 @@ export const approveRecovery = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/recovery/approve',
   operationId: 'approveRecovery',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Approve a pending recovery',
   description:
     'Valid only while the tenant has a `question`, which states the risk and the revision after which writes may be ' +

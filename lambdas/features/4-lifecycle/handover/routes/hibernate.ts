@@ -20,6 +20,7 @@ export const hibernateTenant = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/hibernate',
   operationId: 'hibernateTenant',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Hibernate the tenant',
   description:
     'Disconnects clients, saves all acknowledged writes in a snapshot, and stops all members. The name, ' +
@@ -31,6 +32,7 @@ export const wakeTenant = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/wake',
   operationId: 'wakeTenant',
+  access: { role: 'operator', scope: 'tenant' },
   summary: 'Wake a hibernated tenant',
   description:
     'Starts a new incarnation from the snapshot, with the current spec and the same name and certificates. ' +

@@ -67,6 +67,7 @@ export const beginAttempt = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/migration/attempts',
   operationId: 'beginMigrationAttempt',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Begin a rehearsal or the cutover of a migration',
   description:
     'Requires the stage `waiting`. Returns the location for the copy. For a cutover, the caller then fences the ' +
@@ -159,6 +160,7 @@ export const restoreCopy = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/migration/attempts/{attempt}/copy',
   operationId: 'restoreMigrationCopy',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Start the waiting members from the uploaded copy',
   description:
     'The members keep the revisions of the copy. The attempt becomes `verified` when each of them matches ' +
@@ -199,6 +201,7 @@ export const commitAttempt = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/migration/attempts/{attempt}/commit',
   operationId: 'commitMigration',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Let the tenant serve the verified copy',
   description:
     'Send this only after checking that the source is still fenced and unchanged. From then on, the fence may be ' +
@@ -228,6 +231,7 @@ export const cancelAttempt = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/migration/attempts/{attempt}/cancel',
   operationId: 'cancelMigrationAttempt',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Give up a rehearsal or a cutover',
   description:
     'After a successful answer the tenant does not serve this copy, so the caller may lift the fence, and then ' +

@@ -33,6 +33,7 @@ export const putDeparture = endpoint({
   method: 'put',
   path: '/v1/moves/{tenantId}/departure',
   operationId: 'putDeparture',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Record a stage of a move on the old tenant',
   description:
     'Send `held` before the cluster is fenced: from then on it is not repaired or recovered, and has no alarms. ' +

@@ -75,6 +75,7 @@ export const prepareMigration = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/migration/prepare',
   operationId: 'prepareMigration',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Keep the members of a migration waiting',
   description: `Members wait for ${waitingHours} more hours. If they have been stopped, new ones are launched. \`identity\` replaces what is recorded about the source.`,
   params: tenantParams,
@@ -107,6 +108,7 @@ export const finishMigration = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/migration/finish',
   operationId: 'finishMigration',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Record the end of a migration',
   description:
     'Send this once the source has stopped. The tenant must have a backup of its own. Afterwards, the migration ' +

@@ -100,6 +100,7 @@ export const restoreFromSource = endpoint({
   method: 'post',
   path: '/v1/sources/{bucket}/tenants/{tenantId}/restore',
   operationId: 'restoreFromSource',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: "Restore a tenant from another deployment's bucket",
   description:
     'The tenant keeps its name, spec, CA and list of revoked certificates. Only complete backups are used, and ' +

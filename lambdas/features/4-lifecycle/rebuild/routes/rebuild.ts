@@ -16,6 +16,7 @@ export const listDescribed = endpoint({
   method: 'get',
   path: '/v1/rebuild',
   operationId: 'listDescribedTenants',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'List the tenants that have a descriptor in the backup bucket',
   description: 'The list does not depend on the table. It includes deleted tenants.',
   params: noParams,
@@ -33,6 +34,7 @@ export const rebuildTenant = endpoint({
   method: 'post',
   path: '/v1/rebuild/{tenantId}',
   operationId: 'rebuildTenant',
+  access: { role: 'administrator', scope: 'deployment' },
   summary:
     "Compare a tenant's items in the table with the bucket and its running tasks, and repair the items",
   description:

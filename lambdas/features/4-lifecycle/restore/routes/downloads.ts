@@ -65,6 +65,7 @@ export const downloadBackup = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/download',
   operationId: 'downloadBackup',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Get read-only credentials to download a restorable point',
   description:
     'Resolves `to` as a restore does. Returns the full snapshot and the deltas of that point, with S3 credentials that can read ' +
@@ -86,6 +87,7 @@ export const downloadLife = endpoint({
   method: 'post',
   path: '/v1/lives/{tenantId}/{lifeId}/credentials/download',
   operationId: 'downloadLife',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Get read-only credentials to download a backup of a deleted tenant of this name',
   description:
     'Like `downloadBackup`, for the deleted tenant with this id. If the name has been reused, the request is recorded only in the ' +

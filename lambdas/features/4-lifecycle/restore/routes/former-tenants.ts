@@ -37,6 +37,7 @@ export const listLives = endpoint({
   method: 'get',
   path: '/v1/lives/{tenantId}',
   operationId: 'listLives',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'List the current and deleted tenants of this name, newest first, with their backups',
   description:
     'Deleted tenants are listed for 35 days, and while they have kept snapshots. The list is empty if no tenant has ' +
@@ -62,6 +63,14 @@ export const restoreLife = endpoint({
   method: 'post',
   path: '/v1/lives/{tenantId}/{lifeId}/restore',
   operationId: 'restoreLife',
+  access: {
+    role: 'owner',
+    scope: 'tenant-and-clone',
+    forTeam: {
+      operationId: 'restoreTeamLife',
+      summary: "Restore a team's deleted tenant, in place or into a new tenant of the team",
+    },
+  },
   summary: 'Restore a deleted tenant of this name, in place or into a new tenant',
   description:
     'Like `restoreTenant`, but from the backups of the deleted tenant with this id. An in-place restore replaces ' +

@@ -191,6 +191,14 @@ export const restoreTenant = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/restore',
   operationId: 'restoreTenant',
+  access: {
+    role: 'owner',
+    scope: 'tenant-and-clone',
+    forTeam: {
+      operationId: 'restoreTeamTenant',
+      summary: "Restore a team's tenant, in place or into a new tenant of the team",
+    },
+  },
   summary: 'Restore the tenant from its backups, in place or into a new tenant',
   description:
     'For an in-place restore, a worker first prepares the requested state while the cluster keeps running. Only ' +
@@ -217,6 +225,7 @@ export const cloneIntoTeam = endpoint({
   method: 'post',
   path: '/v1/moves/{tenantId}/clone',
   operationId: 'cloneIntoTeam',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Clone the tenant into a new tenant of any team',
   description: 'Like `restoreTenant` with `into`, but the name may belong to another team than the source.',
   params: tenantParams,

@@ -40,6 +40,7 @@ export const listSources = endpoint({
   method: 'get',
   path: '/v1/sources',
   operationId: 'listSources',
+  access: { role: 'administrator', scope: 'deployment' },
   summary:
     'List the buckets of other deployments that this one may restore from (the setting restoreSources)',
   params: noParams,
@@ -53,6 +54,7 @@ export const listSourceTenants = endpoint({
   method: 'get',
   path: '/v1/sources/{bucket}/tenants',
   operationId: 'listSourceTenants',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: "List the tenants in another deployment's bucket",
   params: z.strictObject({ bucket: bucketNameSchema }),
   query: pageQuery,

@@ -47,6 +47,7 @@ export const grantUpload = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/uploads',
   operationId: 'grantUpload',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Get a location to upload the etcd snapshot of a new tenant',
   description:
     'Checks that a tenant with this spec can be created from the snapshot. Returns an upload location and ' +

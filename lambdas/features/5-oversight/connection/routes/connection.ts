@@ -23,6 +23,7 @@ export const getConnection = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/connection',
   operationId: 'getConnection',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'Get the connection details for clients',
   description:
     '`format=json` (the default) returns the document below. The other formats return the same details as ' +

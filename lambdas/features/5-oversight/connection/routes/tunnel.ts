@@ -29,6 +29,7 @@ export const openTunnel = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/tunnel',
   operationId: 'openTunnel',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Get the target of a tunnel to the tenant',
   description:
     '`nanny tunnel` calls this route before it opens a tunnel, and the timeline records the call. The API does ' +

@@ -35,6 +35,7 @@ export const postFleetPatch = endpoint({
   method: 'post',
   path,
   operationId: 'patchFleet',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Roll out a patch release to all tenants on its minor version, in waves',
   description:
     `Waves: ${waves.map(({ name }) => name).join(', ')} of the tenants. Each tenant gets an ordinary patch operation, in its ` +
@@ -108,6 +109,7 @@ export const getFleetPatch = endpoint({
   method: 'get',
   path,
   operationId: 'getFleetPatch',
+  access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the newest fleet patch: its wave, tenants in progress or on hold, and events',
   params: noParams,
   query: noQuery,
@@ -133,6 +135,7 @@ export const stopFleetPatch = endpoint({
   method: 'post',
   path: `${path}/stop`,
   operationId: 'stopFleetPatch',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Stop the fleet patch: running patches finish, and no new ones start',
   body: reasonBody,
   async handle({ body }, context) {
@@ -154,6 +157,7 @@ export const resumeFleetPatch = endpoint({
   method: 'post',
   path: `${path}/resume`,
   operationId: 'resumeFleetPatch',
+  access: { role: 'administrator', scope: 'deployment' },
   summary: 'Resume a fleet patch that was stopped manually or automatically',
   body: undefined,
   async handle(_input, context) {

@@ -6,6 +6,7 @@ export const getFleet = endpoint({
   method: 'get',
   path: '/v1/fleet',
   operationId: 'getFleet',
+  access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the capacity and usage of the deployment and its cells',
   params: noParams,
   query: noQuery,

@@ -35,6 +35,7 @@ export const previewFleetPatch = endpoint({
   method: 'get',
   path: '/v1/fleet/patch/preview',
   operationId: 'previewFleetPatch',
+  access: { role: 'viewer', scope: 'deployment' },
   summary: 'List the tenants that a fleet patch would patch, hold or skip',
   description:
     'Changes nothing. The result is that of this moment: the rollout checks each tenant again when it reaches it. ' +

@@ -87,6 +87,7 @@ export const readData = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/data',
   operationId: 'readData',
+  access: { role: 'owner', scope: 'tenant' },
   summary: "Get read-only credentials for the tenant's keys, values and their history",
   description:
     '`nanny top`, `history`, `diff`, `undo` and `compare` read full snapshots and deltas with these S3 credentials, which are valid ' +

@@ -35,6 +35,7 @@ export const getLogs = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/logs',
   operationId: 'getLogs',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'Log lines of etcd and the nanny',
   description:
     `Covers the current members and the last ${formerTasksKept} former members. ${shortPagesNote} ` +

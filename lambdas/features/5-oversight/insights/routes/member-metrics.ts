@@ -34,6 +34,7 @@ export const getMemberMetrics = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/metrics',
   operationId: 'getMemberMetrics',
+  access: { role: 'viewer', scope: 'tenant' },
   summary: 'Request rates, latencies, watchers, leases and leader changes of each member',
   description: `Oldest first, for the members whose logs are available. ${shortPagesNote}`,
   params: tenantParams,

@@ -13,6 +13,7 @@ export const listSlowRequests = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/data/slow-requests',
   operationId: 'listSlowRequests',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Requests that took etcd more than 300 ms, with their keys and clients',
   description: `Newest first, from the logs of current and recent members. ${shortPagesNote}`,
   params: tenantParams,

@@ -26,6 +26,7 @@ export const recordUndo = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/undo',
   operationId: 'recordUndo',
+  access: { role: 'owner', scope: 'tenant' },
   summary: 'Record the start or the end of an undo on the timeline',
   description:
     '`nanny undo` calls this route before its first write and after its last. The API changes no key: the caller ' +

@@ -17,6 +17,11 @@ export const listUsage = endpoint({
   method: 'get',
   path: '/v1/usage',
   operationId: 'listUsage',
+  access: {
+    role: 'viewer',
+    scope: 'filtered',
+    forTeam: { operationId: 'listTeamUsage', summary: "Report the usage of a team's tenants in a month" },
+  },
   summary: "Report each tenant's usage and estimated cost in a month",
   description:
     'The month is a calendar month in UTC, at most 12 months ago. Tenants that did not exist in it are left out, so a page can be empty and still have a cursor. With a token, the list contains only the tenants that the token grants access to.',
