@@ -6,7 +6,7 @@ import type { ClientRecord } from '../../model/record/certificates.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { CellReservation, CellReservations } from '../../model/reservation.ts';
 import type { Tombstone } from '../../model/tombstone.ts';
-import type { FleetStore } from './fleet.ts';
+import type { FleetReads, FleetStore } from './fleet.ts';
 
 export interface Due {
   readonly tenantId: string;
@@ -14,22 +14,14 @@ export interface Due {
 }
 
 /**
+ * The methods that change nothing, which are all that a dry run gets.
+ *
  * Reads throw `UnreadableRecordError` for an item that exists but cannot be understood. Unknown fields are no error: they
  * are hidden on reading and written back, provided that the new record is derived from the old one by spreading it.
  */
-export interface TenantStore extends FleetStore {
+export interface StoreReads extends FleetReads {
   /** Strongly consistent. */
   get(tenantId: string): Promise<TenantRecord | undefined>;
-  /** @throws ConflictError when the tenant exists */
-  create(record: TenantRecord): Promise<void>;
-  /**
-   * Saves `next` if the stored recordVersion is still `expectedVersion`, and the record is not that of a later tenant
-   * of the same name. `next.recordVersion` is expectedVersion + 1.
-   * @throws ConflictError
-   */
-  save(next: TenantRecord, expectedVersion: number): Promise<void>;
-  /** Deletes the tenant item only. @throws ConflictError */
-  remove(tenantId: string, expectedVersion: number): Promise<void>;
   /**
    * Tenant ids in name order, eventually consistent. With `only`, pages are still full, and cursors reveal no other
    * tenant.
@@ -44,18 +36,9 @@ export interface TenantStore extends FleetStore {
   /** Tenants due by `now` (`nextCheckAt`), from one shard (0..15) of the due index; the longest overdue first. */
   due(options: { cell: string; shard: number; now: Date; limit: number }): Promise<Due[]>;
 
-  /**
-   * Writes an operation. If the stored one has ended and this one has not, nothing is written, because two functions
-   * may write and the later write may hold older data.
-   * @param options.opensAgain writes unconditionally, because the caller knows that the operation continues
-   */
-  putOperation(operation: Operation, options?: { readonly opensAgain?: boolean }): Promise<void>;
   getOperation(tenantId: string, operationId: string): Promise<Operation | undefined>;
   /** Newest first. */
   listOperations(tenantId: string, options: { limit: number; cursor?: string }): Promise<Page<Operation>>;
-  /** Adds the event to the timeline and, if it `belongsToHistory`, to the history. */
-  appendEvent(event: TimelineEvent, options?: { readonly historyOnly?: boolean }): Promise<void>;
-  putDeleted(tenant: DeletedTenant): Promise<void>;
   listDeleted(options: { limit: number; cursor?: string }): Promise<Page<DeletedTenant>>;
   /** Newest first. */
   listHistory(tenantId: string, options: { limit: number; cursor?: string }): Promise<Page<TimelineEvent>>;
@@ -69,32 +52,15 @@ export interface TenantStore extends FleetStore {
 
   /** The cell's reservations. Strongly consistent. */
   reservations(cell: string): Promise<CellReservations>;
-  /**
-   * Creates or updates the tenant's reservation in the cell. This is one atomic write, so concurrent requests cannot
-   * exceed `atMost`.
-   * @param atMost the maximum number of tenants in the cell, including this one
-   * @returns false when the cell is full
-   */
-  reserveCell(cell: string, tenantId: string, place: CellReservation, atMost: number): Promise<boolean>;
-  /** Releases the tenant's reservation; with `at`, only if it was made at that time. Does nothing if there is none. */
-  releaseCell(cell: string, tenantId: string, at?: string): Promise<void>;
 
-  /** Writes or replaces the manifest. A stored `kept` that is later than the manifest's own stays. */
-  putBackup(backup: Backup): Promise<void>;
   /** All backups of a current or deleted tenant, newest first. Strongly consistent. */
   listBackups(tenantId: string): Promise<Backup[]>;
   /** One manifest, strongly consistent. */
   getBackup(tenantId: string, backupId: string): Promise<Backup | undefined>;
-  /** Removes only the manifest. Does nothing if it is gone. */
-  removeBackup(tenantId: string, backupId: string): Promise<void>;
 
-  /** The record is kept until the certificate expires. */
-  putClient(client: ClientRecord): Promise<void>;
   /** Unexpired client certificates issued under the tenant's name. Strongly consistent, unordered. */
   listClients(tenantId: string): Promise<ClientRecord[]>;
 
-  /** Writes or replaces the tombstone. Those of earlier tenants with the same name are kept. */
-  putTombstone(tombstone: Tombstone): Promise<void>;
   /** The tombstone of the last deleted tenant of this name. */
   getTombstone(tenantId: string): Promise<Tombstone | undefined>;
   /** The tombstones of all deleted tenants of this name, the last one first. */
@@ -108,11 +74,56 @@ export interface TenantStore extends FleetStore {
   }): Promise<Page<string>>;
   /** Ids of deleted tenants whose `nextCheckAt` is not after `now`. */
   dueTombstones(options: { cell: string; now: Date; limit: number }): Promise<string[]>;
-  /** Does nothing if it is gone. */
-  removeTombstone(tombstone: Tombstone): Promise<void>;
 
   /** What an earlier request with this Idempotency-Key did, if any (kept 24 hours). */
   getIdempotent(tenantId: string, key: string): Promise<IdempotentRecord | undefined>;
+}
+
+export interface TenantStore extends StoreReads, FleetStore {
+  /** @throws ConflictError when the tenant exists */
+  create(record: TenantRecord): Promise<void>;
+  /**
+   * Saves `next` if the stored recordVersion is still `expectedVersion`, and the record is not that of a later tenant
+   * of the same name. `next.recordVersion` is expectedVersion + 1.
+   * @throws ConflictError
+   */
+  save(next: TenantRecord, expectedVersion: number): Promise<void>;
+  /** Deletes the tenant item only. @throws ConflictError */
+  remove(tenantId: string, expectedVersion: number): Promise<void>;
+
+  /**
+   * Writes an operation. If the stored one has ended and this one has not, nothing is written, because two functions
+   * may write and the later write may hold older data.
+   * @param options.opensAgain writes unconditionally, because the caller knows that the operation continues
+   */
+  putOperation(operation: Operation, options?: { readonly opensAgain?: boolean }): Promise<void>;
+  /** Adds the event to the timeline and, if it `belongsToHistory`, to the history. */
+  appendEvent(event: TimelineEvent, options?: { readonly historyOnly?: boolean }): Promise<void>;
+  putDeleted(tenant: DeletedTenant): Promise<void>;
+
+  /**
+   * Creates or updates the tenant's reservation in the cell. This is one atomic write, so concurrent requests cannot
+   * exceed `atMost`.
+   * @param atMost the maximum number of tenants in the cell, including this one
+   * @returns false when the cell is full
+   */
+  reserveCell(cell: string, tenantId: string, place: CellReservation, atMost: number): Promise<boolean>;
+  /** Releases the tenant's reservation; with `at`, only if it was made at that time. Does nothing if there is none. */
+  releaseCell(cell: string, tenantId: string, at?: string): Promise<void>;
+
+  /** Writes or replaces the manifest. A stored `kept` that is later than the manifest's own stays. */
+  putBackup(backup: Backup): Promise<void>;
+  /** Removes only the manifest. Does nothing if it is gone. */
+  removeBackup(tenantId: string, backupId: string): Promise<void>;
+
+  /** The record is kept until the certificate expires. */
+  putClient(client: ClientRecord): Promise<void>;
+
+  /** Writes or replaces the tombstone. Those of earlier tenants with the same name are kept. */
+  putTombstone(tombstone: Tombstone): Promise<void>;
+  /** Does nothing if it is gone. */
+  removeTombstone(tombstone: Tombstone): Promise<void>;
+
   putIdempotent(tenantId: string, key: string, record: IdempotentRecord): Promise<void>;
 }
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
+import { withoutEffects } from '../../../lambdas/api-kit/rehearsal.ts';
 import { createWorld } from './world.ts';
 
 const teams = [
@@ -99,6 +100,19 @@ test('a dry run only reads, also with an Idempotency-Key', async () => {
   const called = spies.filter(([, spy]) => spy.mock.calls.length > 0).map(([name]) => name);
   expect(called).toContain('get');
   expect(called.filter((name) => !/^(get|list|count|reservations)/.test(name))).toEqual([]);
+});
+
+test('a handler in a dry run can neither write nor issue scoped credentials', async () => {
+  const { deps } = await worldWithTenants();
+  const dry = withoutEffects(deps);
+  const before = (await dry.store.get('acme'))!;
+  await expect(dry.store.remove('acme', before.recordVersion)).rejects.toThrow('A dry run');
+  await expect(
+    dry.store.save({ ...before, recordVersion: before.recordVersion + 1 }, before.recordVersion),
+  ).rejects.toThrow('accepted');
+  for (const access of [dry.uploads, dry.downloads])
+    expect(() => access.lend({ bucket: 'b', key: 'k', borrower: 'c' })).toThrow('A dry run');
+  expect(await deps.store.get('acme')).toEqual(before);
 });
 
 test('a later request is checked against the tenant as the first one leaves it', async () => {

@@ -6,10 +6,10 @@ import { maxDryRunChanges } from '../../../../contracts/api/requests/limits.ts';
 import { specInputSchema } from '../../../../contracts/api/requests/spec-input.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import { requireTenantAuthority } from '../../../api-kit/authorization.ts';
-import { type Context, type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
+import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { problemSchema, renderProblem } from '../../../api-kit/problem.ts';
-import { rehearse, withoutEffects, withRecord } from '../../../api-kit/rehearsal.ts';
+import { type DryRunContext, rehearse, withoutEffects, withRecord } from '../../../api-kit/rehearsal.ts';
 import { noQuery } from '../../../api-kit/schemas.ts';
 import { addToSum, type Sum, sumSchema } from '../../../api-kit/sum-of-changes.ts';
 import { defaultsFor } from '../../../api-kit/tenant-defaults.ts';
@@ -115,7 +115,7 @@ export const dryRun = endpoint({
 });
 
 /** The tenant's record before and after the change. @throws what one of its requests would be refused with */
-async function recordsOf(context: Context, { tenantId, action, spec, laterSpec }: Change) {
+async function recordsOf(context: DryRunContext, { tenantId, action, spec, laterSpec }: Change) {
   const { deps } = context;
   const before = await deps.store.get(tenantId);
   const movedTo = before ? undefined : (await deps.store.getTombstone(tenantId))?.movedTo;
@@ -129,7 +129,7 @@ async function recordsOf(context: Context, { tenantId, action, spec, laterSpec }
 
 const finished = ({ operation: _ended, ...record }: TenantRecord): TenantRecord => record;
 
-async function rehearseRequest(context: Context, route: Endpoint, tenantId: string, spec: unknown) {
+async function rehearseRequest(context: DryRunContext, route: Endpoint, tenantId: string, spec: unknown) {
   const tenantDefaults = defaultsFor(context.deps, tenantId);
   const { value: body, problems } = readValue(route.body!, { spec }, { ...context.deps, tenantDefaults });
   refuseProblems(problems);
