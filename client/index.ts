@@ -1,15 +1,15 @@
 // `etcd-nanny/client`. Everything that this file exports is a promise: see docs/guides/typed-client.md.
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import type { Exchange } from './api/client.ts';
+import { type ApiClient, createClient } from './api/client.ts';
 import { withQuery } from './api/request.ts';
 import { type Authorize, withToken } from './api/send.ts';
 import { withSignature } from './api/sign.ts';
 import { callRules, checkOptions, clientRules, listRules, waitRules } from './check-options.ts';
+import { checkedRequest, shapeOf } from './checked-request.ts';
 import { deadlineIn, exchange, type Limits, type Target } from './exchange.ts';
 import type { Calls, Lists, Schemas } from './generated/calls.ts';
 import { NannyError, type UnreadableTenant } from './nanny-error.ts';
 import type { CallOptions, ListOptions, NannyClientOptions, WaitOptions } from './options.ts';
-import { requestFor, shapeOf } from './request-for.ts';
 import { inAnyRole } from './roles.ts';
 import { asTeam } from './team-scope.ts';
 import { pollOperation } from './wait.ts';
@@ -64,10 +64,9 @@ export class NannyClient {
     ...rest: Arguments<Name, CallOptions>
   ): Promise<Calls[Name]['output']>;
   async call(name: keyof Calls, input?: unknown, options: CallOptions = {}): Promise<unknown> {
-    const request = requestFor(name, input);
+    const request = checkedRequest(name, input);
     checkOptions('call', options, callRules);
-    const { body } = await this.exchangeWithin(this.limitsOf(options))(request);
-    return body;
+    return this.within(this.limitsOf(options)).call(request);
   }
 
   /** Yields the items of all pages of a list. If tenants are unreadable, it throws after the last item. */
@@ -77,7 +76,7 @@ export class NannyClient {
   ): AsyncGenerator<Lists[Name]> {
     const { items } = shapeOf(name);
     if (items === undefined) throw new TypeError(`${name} returns no list. Use call('${name}').`);
-    const request = requestFor(name, input);
+    const request = checkedRequest(name, input);
     checkOptions('list', options, listRules);
     const ofWholeList = options.timeoutSeconds === undefined ? undefined : this.limitsOf(options);
     const unreadable: UnreadableTenant[] = [];
@@ -85,7 +84,7 @@ export class NannyClient {
     let cursor = request.query?.cursor;
     do {
       const limits = ofWholeList ?? this.limitsOf(options);
-      const page = (await this.exchangeWithin(limits)(withQuery(request, { cursor }))).body as Page;
+      const page = (await this.within(limits).call(withQuery(request, { cursor }))) as Page;
       for (const tenant of page.unreadable ?? []) await onUnreadable(tenant);
       yield* page[items] as Lists[Name][];
       cursor = page.cursor;
@@ -104,11 +103,9 @@ export class NannyClient {
     return pollOperation(read, operation, options);
   }
 
-  private exchangeWithin(limits: Limits): Exchange {
-    return asTeam(
-      this.team,
-      inAnyRole((request) => exchange(this.target, request, limits)),
-    );
+  private within(limits: Limits): ApiClient {
+    const inRole = inAnyRole((request) => exchange(this.target, request, limits));
+    return createClient(asTeam(this.team, inRole));
   }
 
   private limitsOf({ signal, idempotencyKey, timeoutSeconds, maxAttempts }: CallOptions): Limits {

@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
 import type { Api } from '../deployment/api.ts';
@@ -18,7 +17,7 @@ export async function verdictsOn(
   let earlier: Answer<'DryRun'>['sum'] | undefined;
   for (const changes of inBatches(steps.map(changeOf))) {
     if (earlier !== undefined) progress(`Checked ${verdicts.length} of ${steps.length} changes`);
-    const answer = await api.call(routes.dryRun({ body: { changes, ...(earlier && { earlier }) } }));
+    const answer = await api.call('dryRun', { body: { changes, ...(earlier && { earlier }) } });
     verdicts.push(...answer.changes);
     earlier = answer.sum;
   }

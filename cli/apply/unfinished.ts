@@ -1,6 +1,5 @@
 import pMap from 'p-map';
 import type { Operation, TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError } from '../system/errors.ts';
 import type { ApplyPlan } from './plan.ts';
@@ -23,16 +22,14 @@ export async function unfinishedOperations(
   const operations = await pMap(
     busy,
     ({ tenantId, id }) =>
-      api
-        .call(routes.putTenant({ tenantId, query: { ifId: id }, body: { spec: declared.get(tenantId) } }))
-        .then(
-          ({ operation }) => (operation.state === 'succeeded' ? [] : [operation]),
-          (error: unknown) => {
-            // A viewer or an operator may apply a file that matches, but may not declare a tenant.
-            if (error instanceof CliError && ['forbidden', 'not-allowed'].includes(error.code)) return [];
-            throw error;
-          },
-        ),
+      api.call('putTenant', { tenantId, query: { ifId: id }, body: { spec: declared.get(tenantId) } }).then(
+        ({ operation }) => (operation.state === 'succeeded' ? [] : [operation]),
+        (error: unknown) => {
+          // A viewer or an operator may apply a file that matches, but may not declare a tenant.
+          if (error instanceof CliError && ['forbidden', 'not-allowed'].includes(error.code)) return [];
+          throw error;
+        },
+      ),
     { concurrency: 8 },
   );
   return operations.flat();

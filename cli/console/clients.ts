@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import type { ClientFiles, ConnectionTexts } from '../../console/model/wire.ts';
 import {
   credentialFileNames,
@@ -27,7 +26,7 @@ export async function connectionTexts(
 ): Promise<ConnectionTexts> {
   const [present, tenant] = await Promise.all([
     currentConnection(api, tenantId),
-    api.call(routes.getTenant({ tenantId })),
+    api.call('getTenant', { tenantId }),
   ]);
   const own = chosenOwnName(tenantId, tenant, { endpoints: dnsName ? 'own' : 'dns', dnsName });
   const connection = {

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { UndoRequest } from '../../client/text/data/command-words.ts';
 import { type Point, topOrders } from '../../client/text/data/documents.ts';
 import { isNewest } from '../../console/model/data.ts';
@@ -133,7 +132,7 @@ const recentMs = 10 * 60_000;
 /** Ten minutes ago, or the first snapshot of a tenant whose backups do not reach back that far. */
 async function recentPoint({ world, api }: DataContext, tenantId: string): Promise<Point> {
   const recent = new Date(world.now().getTime() - recentMs).toISOString();
-  const list = await api.call(routes.listBackups({ tenantId })).catch(unlessCliError);
+  const list = await api.call('listBackups', { tenantId }).catch(unlessCliError);
   const oldest = list?.backups.findLast(({ damaged }) => damaged === undefined);
   return oldest !== undefined && oldest.contentAt > recent ? oldest.revision : recent;
 }

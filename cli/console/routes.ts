@@ -1,7 +1,6 @@
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import * as z from 'zod';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { About } from '../../console/model/wire.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { keyFor } from '../credentials/client-files.ts';
@@ -39,7 +38,7 @@ export interface ConsoleParts {
 /** The routes that the page calls, below `/api`. */
 export function apiRoutes({ world, api, data, local, flags }: ConsoleParts): Hono {
   const { url, region, awsEndpoint: endpoint, credentials } = api.target;
-  const fleet = readFleet((cursor) => api.call(routes.listTenants({ query: { limit: '100', cursor } })));
+  const fleet = readFleet((cursor) => api.call('listTenants', { query: { limit: '100', cursor } }));
   const metrics = readMetrics({ region, endpoint, credentials }, url, world.now);
   const byToken = Boolean(world.env.NANNY_TOKEN);
   const about: About = { url, region, isLocal: local !== undefined, flags, byToken, pricing };

@@ -1,5 +1,4 @@
 import pMap from 'p-map';
-import { routes } from '../../client/api/generated/routes.ts';
 import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
 import type { Api } from '../deployment/api.ts';
 import { unlessCliError } from '../system/errors.ts';
@@ -14,7 +13,7 @@ export async function readKeptSizes(
 ): Promise<Map<string, number>> {
   const sizes = new Map<string, number>();
   const read = async ({ tenantId }: { readonly tenantId: string }): Promise<void> => {
-    const list = await api.call(routes.listBackups({ tenantId })).catch(unlessCliError);
+    const list = await api.call('listBackups', { tenantId }).catch(unlessCliError);
     const kept = list?.backups.filter((backup) => isKeptAt(backup, now));
     if (kept) sizes.set(tenantId, Math.ceil(kept.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 20));
   };

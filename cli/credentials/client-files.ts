@@ -1,7 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { routes } from '../../client/api/generated/routes.ts';
 import {
   type Connection,
   type CredentialFiles,
@@ -48,7 +47,7 @@ export interface ClientRequest {
 
 /** How to reach the cluster: by its stable DNS name, and by its members' current addresses. */
 export async function currentConnection(api: Api, tenantId: string): Promise<PresentConnection> {
-  const connection = await api.call(routes.getConnection({ tenantId, query: { endpoints: 'members' } }));
+  const connection = await api.call('getConnection', { tenantId, query: { endpoints: 'members' } });
   return {
     ...connection,
     endpoints: [clientUrl(connection.dnsName)],
@@ -127,19 +126,17 @@ async function requestCertificate(
   options: ClientRequest & { shareable?: boolean },
   csr: string,
 ): Promise<IssuedClient> {
-  const { privateKey: _never, ...issued } = await api.call(
-    routes.issueCredentials({
-      tenantId,
-      body: {
-        user: options.user,
-        ttlSeconds: options.ttlSeconds,
-        csr,
-        ...(options.commonName === false ? { commonName: false } : {}),
-        ...(options.shareable ? { shareable: true } : {}),
-        ...options.etcdUser,
-      },
-    }),
-  );
+  const { privateKey: _never, ...issued } = await api.call('issueCredentials', {
+    tenantId,
+    body: {
+      user: options.user,
+      ttlSeconds: options.ttlSeconds,
+      csr,
+      ...(options.commonName === false ? { commonName: false } : {}),
+      ...(options.shareable ? { shareable: true } : {}),
+      ...options.etcdUser,
+    },
+  });
   return issued;
 }
 
@@ -244,7 +241,7 @@ async function isRevoked(
   { certificate }: InstalledClient,
 ): Promise<boolean | undefined> {
   const own = BigInt(`0x${certificate.serialNumber}`);
-  const list = await api.call(routes.listCredentials({ tenantId })).catch(unlessCliError);
+  const list = await api.call('listCredentials', { tenantId }).catch(unlessCliError);
   if (list === undefined) return undefined;
   return list.certificates.find(({ serialNumber }) => BigInt(`0x${serialNumber}`) === own)?.withdrawn ?? true;
 }

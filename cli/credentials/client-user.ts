@@ -1,7 +1,6 @@
 // The etcd user behind a new certificate: its name, its permissions and, for a client without a common name, its login.
 
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Login } from '../../contracts/api/connection/json-clients.ts';
 import { fnv1a } from '../../contracts/lib/fnv1a.ts';
 import { meaningOfPermissions, type Permissions, rootUser } from '../../contracts/spec/users.ts';
@@ -101,7 +100,7 @@ async function reportUser(
   user: string,
   hasLogin: boolean,
 ): Promise<void> {
-  const found = (await api.call(routes.getUsers({ tenantId }))).users.find(({ name }) => name === user);
+  const found = (await api.call('getUsers', { tenantId })).users.find(({ name }) => name === user);
   if (found === undefined) {
     const password = hasLogin ? ' and its password, which --password-file must give' : '';
     progress(`User "${user}" was made in etcd itself, and keeps its permissions${password}.`);

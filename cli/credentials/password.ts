@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';
@@ -46,7 +45,7 @@ export async function readPassword(file: string): Promise<string> {
 export async function hashFor(api: Api, tenantId: string, user: string, password: string): Promise<string> {
   if (Buffer.byteLength(password) > maxBytes)
     throw new UsageError(`The password is too long: etcd takes at most ${maxBytes} bytes.`);
-  const listing = api.call(routes.getUsers({ tenantId })).catch(unlessCliError);
+  const listing = api.call('getUsers', { tenantId }).catch(unlessCliError);
   const [{ hash }, list] = await Promise.all([import('bcryptjs'), listing]);
   return hash(password, list?.users.find(({ name }) => name === user)?.passwordSalt ?? cost);
 }

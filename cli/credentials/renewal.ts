@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { userSegment } from '../../contracts/api/access/user-segment.ts';
 import { credentialFilesIn } from '../../contracts/api/connection/connection.ts';
@@ -110,7 +109,7 @@ async function locate(api: Api, first: string, user: string, installed: Installe
     try {
       return {
         tenantId,
-        state: await api.call(routes.getRenewalState({ tenantId, user: userSegment(user), query })),
+        state: await api.call('getRenewalState', { tenantId, user: userSegment(user), query }),
       };
     } catch (error) {
       const next = error instanceof CliError ? nextToAsk(api, error, tenantId, installed) : undefined;
@@ -152,7 +151,7 @@ async function renew(
   };
   await requireWritable(folder);
   const issued = await certifyKey(user, kept, (csr) =>
-    api.call(routes.issueUserCertificate({ tenantId, user: userSegment(user), body: { ...body, csr } })),
+    api.call('issueUserCertificate', { tenantId, user: userSegment(user), body: { ...body, csr } }),
   );
   await reportUse(renewal, new X509Certificate(issued.certificate), false);
   if (options.exec !== undefined && (await readIfThere(pendingFileIn(folder))) !== 'true')
@@ -168,7 +167,7 @@ async function reportUse(
   holder?: string,
 ) {
   const body = { serialNumber: serialOf(certificate), isInUse, holder };
-  return api.call(routes.reportCertificateUse({ tenantId, user: userSegment(user), body })).then(
+  return api.call('reportCertificateUse', { tenantId, user: userSegment(user), body }).then(
     () => undefined,
     (error: unknown) => unlessCliError(error) ?? messageOf(error),
   );

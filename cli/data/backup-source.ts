@@ -1,4 +1,4 @@
-import { routes } from '../../client/api/generated/routes.ts';
+import type { Input } from '../../client/api/request.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError } from '../system/errors.ts';
 
@@ -30,18 +30,18 @@ export async function fromBackupsOf<T>(
 }
 
 const isUnused = (api: Api, tenantId: string): Promise<boolean> =>
-  api.call(routes.getTenant({ tenantId })).then(
+  api.call('getTenant', { tenantId }).then(
     () => false,
     (error: unknown) => hasCode(error, 'not-found'),
   );
 
 /** Restores a tenant that exists. A clone into another team takes the route for administrators. */
-export async function restoreLiving(api: Api, input: Parameters<typeof routes.restoreTenant>[0]) {
+export async function restoreLiving(api: Api, input: Input<'restoreTenant'>) {
   try {
-    return await api.call(routes.restoreTenant(input));
+    return await api.call('restoreTenant', input);
   } catch (refusal) {
     if (!hasCode(refusal, 'other-team')) throw refusal;
-    return api.call(routes.cloneIntoTeam(input)).catch((error: unknown) => {
+    return api.call('cloneIntoTeam', input).catch((error: unknown) => {
       throw hasCode(error, 'forbidden') ? refusal : error;
     });
   }

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DataAnswer } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import type { Point } from '../../client/text/data/documents.ts';
 import type { Backup } from '../../contracts/api/backups/backup.ts';
 import { inputsOf, type Pin } from '../../contracts/api/restore/pin.ts';
@@ -73,7 +73,10 @@ export async function withBackups<T>(
   const ask = (wanted: readonly Point[], untilRevision: number | undefined) =>
     callOnceBackedUp(
       context,
-      routes.readData({ tenantId, body: { purpose, points: [...wanted], acceptSuspect, untilRevision } }),
+      requestFor('readData', {
+        tenantId,
+        body: { purpose, points: [...wanted], acceptSuspect, untilRevision },
+      }),
     );
   const grant = await ask(points, untilRevision);
   const revisions = grant.points.map(({ pin }) => pin.expectedRevision);

@@ -1,4 +1,4 @@
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import { describeBehind, isNothing } from '../../contracts/api/wording/behind.ts';
 import { callOnceBackedUp } from '../deployment/catch-up.ts';
 import type { DownloadGrant } from '../snapshot/download.ts';
@@ -27,7 +27,9 @@ export async function askForDownload(
     return fromBackupsOf(context.api, tenantId, deletedId, (lifeId) =>
       callOnceBackedUp(
         context,
-        lifeId === undefined ? routes.downloadBackup(input) : routes.downloadLife({ ...input, lifeId }),
+        lifeId === undefined
+          ? requestFor('downloadBackup', input)
+          : requestFor('downloadLife', { ...input, lifeId }),
       ),
     );
   };

@@ -1,5 +1,4 @@
 import type { SlowRequest, SlowRequestPage } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { SlowGroup, SlowRequests } from '../../client/text/data/slow-requests-document.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import type { Api } from '../deployment/api.ts';
@@ -28,7 +27,7 @@ export async function fetchSlowRequests(
   do {
     const cursor = pages.at(-1)?.cursor;
     const query = { since: since.toISOString(), ...(cursor !== undefined && { cursor }) };
-    pages.push(await api.call(routes.listSlowRequests({ tenantId, query })));
+    pages.push(await api.call('listSlowRequests', { tenantId, query }));
   } while (pages.at(-1)?.cursor !== undefined && pages.length < maxPages);
   const all = pages.flatMap(({ items }) => items.map(withRange));
   const selected = all.filter((request) => !isProbe(request) && (start === '' || overlaps(request, start)));

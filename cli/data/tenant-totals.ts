@@ -1,5 +1,4 @@
 import type { MemberSample } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { TopDocument } from '../../client/text/data/documents.ts';
 import { unlessCliError } from '../system/errors.ts';
 import type { DataContext } from './backups.ts';
@@ -14,7 +13,7 @@ export async function totalsOf(
   tenantId: string,
 ): Promise<Pick<TopDocument, 'database' | 'leases' | 'watchers'>> {
   const [tenant, samples = []] = await Promise.all([
-    context.api.call(routes.getTenant({ tenantId })).catch(unlessCliError),
+    context.api.call('getTenant', { tenantId }).catch(unlessCliError),
     recentSamples(context, tenantId).catch(unlessCliError),
   ]);
   const isMember = (name: string) => tenant?.members.some((member) => member.name === name) ?? true;
@@ -43,7 +42,7 @@ async function recentSamples({ api, world }: DataContext, tenantId: string): Pro
   const samples: MemberSample[] = [];
   let cursor: string | undefined;
   for (let pages = 0; pages < maxPages; pages += 1) {
-    const page = await api.call(routes.getMemberMetrics({ tenantId, query: { since, cursor } }));
+    const page = await api.call('getMemberMetrics', { tenantId, query: { since, cursor } });
     samples.push(...page.items);
     cursor = page.cursor;
     if (cursor === undefined) break;

@@ -1,5 +1,4 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { PresentConnection } from '../../contracts/api/connection/connection.ts';
 import { unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
@@ -45,4 +44,4 @@ export async function routeTo(
 
 /** For a command that works without the tenant's document. */
 export const tenantIfReadable = (api: Api, tenantId: string): Promise<TenantDocument | undefined> =>
-  api.call(routes.getTenant({ tenantId })).catch(unlessCliError);
+  api.call('getTenant', { tenantId }).catch(unlessCliError);

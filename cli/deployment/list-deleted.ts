@@ -1,6 +1,5 @@
 import { allPages } from '../../client/api/client.ts';
-import { routes } from '../../client/api/generated/routes.ts';
-import type { Answer } from '../../client/api/request.ts';
+import { type Answer, requestFor } from '../../client/api/request.ts';
 import { monthlyCost } from '../../client/text/teams.ts';
 import { describeBytes, plural } from '../output/format.ts';
 import { unlessCliError } from '../system/errors.ts';
@@ -10,7 +9,8 @@ export type DeletedTenant = Answer<'DeletedTenantPage'>['items'][number];
 
 /** All pages of the list of deleted tenants, or of those of one team. */
 export async function listDeleted(api: Pick<Api, 'call'>, team?: string) {
-  const request = team === undefined ? routes.listDeletedTenants() : routes.listTeamDeletedTenants({ team });
+  const request =
+    team === undefined ? requestFor('listDeletedTenants') : requestFor('listTeamDeletedTenants', { team });
   const pages = await allPages(api, request);
   return {
     items: pages.flatMap(({ items }) => items),

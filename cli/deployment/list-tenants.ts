@@ -1,6 +1,6 @@
 import { allPages } from '../../client/api/client.ts';
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import type { UnreadableTenant } from '../../client/nanny-error.ts';
 import type { Api } from './api.ts';
 
@@ -11,7 +11,7 @@ export interface TenantList {
 
 /** All pages of the list of tenants. */
 export async function listTenants(api: Pick<Api, 'call'>): Promise<TenantList> {
-  const pages = await allPages(api, routes.listTenants());
+  const pages = await allPages(api, requestFor('listTenants'));
   return {
     items: pages.flatMap(({ items }) => items),
     unreadable: pages.flatMap(({ unreadable = [] }) => unreadable),

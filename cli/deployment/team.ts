@@ -1,6 +1,5 @@
 import type { ApiClient, Exchange } from '../../client/api/client.ts';
-import { routes } from '../../client/api/generated/routes.ts';
-import type { Answer } from '../../client/api/request.ts';
+import { type Answer, requestFor } from '../../client/api/request.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 
 type Team = Answer<'Team'>;
@@ -8,7 +7,7 @@ type Team = Answer<'Team'>;
 /** @param typed the name as the user typed it @throws CliError */
 export async function readTeam(api: Pick<ApiClient, 'call'>, typed: string): Promise<Team> {
   const team = typed.trim().toLowerCase();
-  if (/^[a-z][a-z0-9-]*$/.test(team)) return api.call(routes.getTeam({ team }));
+  if (/^[a-z][a-z0-9-]*$/.test(team)) return api.call('getTeam', { team });
   throw new UsageError(`"${typed}" is not the name of a team. List the teams: nanny teams`);
 }
 
@@ -17,7 +16,7 @@ export async function listedTeam(
   api: Pick<ApiClient, 'call'> & { readonly team: string | undefined },
 ): Promise<Team | undefined> {
   const { team } = api;
-  return team === undefined ? undefined : api.call(routes.getTeam({ team }));
+  return team === undefined ? undefined : api.call('getTeam', { team });
 }
 
 /** A team's list has no other tenants, so it cannot say whether they exist. @throws CliError */
@@ -41,7 +40,9 @@ export function withTeamAdvice(exchange: Exchange, team: string | undefined): Ex
   let known: Team | undefined;
 
   const causeOf = async (path: string): Promise<string | undefined> => {
-    known ??= (await exchange(routes.getTeam({ team })).catch(unlessCliError))?.body as Team | undefined;
+    known ??= (await exchange(requestFor('getTeam', { team })).catch(unlessCliError))?.body as
+      | Team
+      | undefined;
     return known && tenantIn(path)?.startsWith(known.prefix) === false
       ? `You have access to team ${known.name}, which covers only tenants whose names begin with "${known.prefix}".`
       : undefined;

@@ -1,5 +1,4 @@
 import type { Operation, OperationStep } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import { follow, hasEnded } from '../../client/follow.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import { oneLine } from '../../contracts/api/plain-text.ts';
@@ -58,7 +57,7 @@ async function pollUntilEnded(
   const { kind, tenantId, operationId } = started;
   const showStartFailure = startFailurePrinter(world, api, tenantId, onLine);
   const following = {
-    read: () => api.call(routes.getOperation({ tenantId, operationId })),
+    read: () => api.call('getOperation', { tenantId, operationId }),
     onProgress: async (seen: Operation) => {
       showSteps(seen, shown, onLine, begin);
       if (!hasEnded(seen)) await showStartFailure();
@@ -88,7 +87,7 @@ function startFailurePrinter(world: World, api: Api, tenantId: string, onLine: (
     if (world.now().getTime() - readAt < tenantPollMs) return;
     readAt = world.now().getTime();
     // The tenant may be gone, or not answer. Following the operation deals with both.
-    const tenant = await api.call(routes.getTenant({ tenantId })).catch(unlessCliError);
+    const tenant = await api.call('getTenant', { tenantId }).catch(unlessCliError);
     if (!tenant?.startFailure || tenant.startFailure.message === shown) return;
     shown = tenant.startFailure.message;
     for (const line of startFailureLines(tenant)) onLine(line);

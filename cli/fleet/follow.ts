@@ -1,5 +1,4 @@
 import type { Rollout } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import { listed } from '../../contracts/api/amounts.ts';
 import { minorOf } from '../../contracts/etcd/versions.ts';
@@ -74,7 +73,7 @@ async function pollWhileRunning(
 /** @returns undefined after a transient failure, if one is tolerated */
 async function readRollout(api: Api, toleratesFailure: boolean): Promise<Rollout | undefined> {
   try {
-    return (await api.call(routes.getFleetPatch())).rollout;
+    return (await api.call('getFleetPatch')).rollout;
   } catch (error) {
     if (toleratesFailure && error instanceof CliError && transientCodes.includes(error.code))
       return undefined;

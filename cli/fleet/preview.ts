@@ -1,6 +1,5 @@
 import { allPages } from '../../client/api/client.ts';
-import { routes } from '../../client/api/generated/routes.ts';
-import type { Answer } from '../../client/api/request.ts';
+import { type Answer, requestFor } from '../../client/api/request.ts';
 import type { Api } from '../deployment/api.ts';
 import { plural, table } from '../output/format.ts';
 
@@ -20,7 +19,7 @@ interface Asked {
 export async function readPreview(api: Api, { version, canary, ignoreWindows }: Asked): Promise<Preview> {
   const pages = await allPages(
     api,
-    routes.previewFleetPatch({
+    requestFor('previewFleetPatch', {
       query: {
         version,
         canary: canary?.join(',') || undefined,

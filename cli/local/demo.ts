@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import type { PresentConnection } from '../../contracts/api/connection/connection.ts';
 import { cachedClient, currentConnection } from '../credentials/client-files.ts';
@@ -19,7 +18,7 @@ const clientTimeoutMs = 60_000;
 /** Creates the tenant "demo", or finds it again, and writes and reads a key through etcdctl. */
 export async function runDemo(world: World, api: Api, say: (line: string) => void): Promise<void> {
   const begin = world.now().getTime();
-  const create = () => api.call(routes.putTenant({ tenantId, body: {} }));
+  const create = () => api.call('putTenant', { tenantId, body: {} });
   // A busy machine may not answer the first request in time. Sending it again changes nothing.
   const { operation, tenant: requested } = await create().catch((error: unknown) => {
     if (error instanceof CliError && error.code === 'unreachable') return create();
@@ -30,7 +29,7 @@ export async function runDemo(world: World, api: Api, say: (line: string) => voi
   say(isNew ? `Creating tenant "${tenantId}"${members}` : `Tenant "${tenantId}" already exists`);
   if (isNew) await waitFor(world, api, operation, { onLine: say });
   const [tenant, connection] = await Promise.all([
-    api.call(routes.getTenant({ tenantId })),
+    api.call('getTenant', { tenantId }),
     currentConnection(api, tenantId),
   ]);
   if (isNew) {

@@ -1,5 +1,4 @@
 import type { Operation } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import { differenceOf } from '../../contracts/api/migration/fingerprint.ts';
 import { summarizeLeases } from '../../node-image/src/etcd/lease-summary.ts';
 import { waitFor } from '../deployment/wait.ts';
@@ -27,7 +26,7 @@ export async function abort(run: Run, tenant: Migrating, options: TenantOptions)
     }
   }
   if (tenant.phase !== 'deleting' && tenant.migration.keepsCa) await returnCertificates(run, tenant);
-  const { operation } = await api.call(routes.deleteTenant({ tenantId, query: { finalBackup: 'false' } }));
+  const { operation } = await api.call('deleteTenant', { tenantId, query: { finalBackup: 'false' } });
   return operation;
 }
 
@@ -39,7 +38,7 @@ async function returnCertificates(run: Run, tenant: Migrating): Promise<void> {
   const { api, context, tenantId } = run;
   try {
     const old = await run.oldTenant(tenant);
-    await old?.takeBackCertificates(await api.call(routes.exportCa({ tenantId })));
+    await old?.takeBackCertificates(await api.call('exportCa', { tenantId }));
   } catch (error) {
     if (!(error instanceof CliError) || !lastingRefusals.includes(error.code)) throw error;
     context.progress(
@@ -107,10 +106,10 @@ async function stopUnwritten(run: Run, options: TenantOptions): Promise<void> {
   });
   if (change !== undefined) throw tooLate(run, `the tenant has taken writes: it ${change}`);
   context.progress(`"${tenantId}" has taken no write. Stopping it.`);
-  await follow(await api.call(routes.hibernateTenant({ tenantId })));
+  await follow(await api.call('hibernateTenant', { tenantId }));
   if ((await run.read()).hibernated?.revision === expected.revision) return;
   context.progress(`"${tenantId}" took a write while it was being stopped. Waking it again.`);
-  await follow(await api.call(routes.wakeTenant({ tenantId })));
+  await follow(await api.call('wakeTenant', { tenantId }));
   throw tooLate(run, 'the tenant has taken writes');
 }
 

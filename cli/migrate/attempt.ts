@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer, Body } from '../../client/api/request.ts';
 import { readinessOf } from '../../client/text/readiness.ts';
 import { shortTime } from '../../client/text/spans.ts';
@@ -25,7 +24,7 @@ export interface CutoverOptions {
 type Begun = Answer<'MigrationAttempt'> & { readonly tenant: Migrating };
 
 const begin = async ({ api, tenantId }: Run, body: Body<'MigrationAttemptRequest'>) =>
-  (await api.call(routes.beginMigrationAttempt({ tenantId, body }))) as Begun;
+  (await api.call('beginMigrationAttempt', { tenantId, body })) as Begun;
 
 /** Rewriting a snapshot takes about as long as copying free pages that are half the size of its data. */
 const mostFreeShare = 0.5;
@@ -58,7 +57,7 @@ async function copyAndVerify(
   const { number } = tenant.migration.attempt!;
   const body = await copy(run, from, { id: tenant.id, upload, graceSeconds, signal });
   signal.throwIfAborted();
-  await api.call(routes.restoreMigrationCopy({ tenantId, attempt: String(number), body }));
+  await api.call('restoreMigrationCopy', { tenantId, attempt: String(number), body });
   context.progress('Uploaded the copy. The members are starting from it.');
   const verified = await run.until(
     'the verification',
@@ -148,7 +147,7 @@ export async function cutOver(
       });
     await within(stop.signal, verify());
     own.mayBeCommitted = true;
-    await api.call(routes.commitMigration({ tenantId, attempt: String(number) }));
+    await api.call('commitMigration', { tenantId, attempt: String(number) });
   } catch (error) {
     stop.abort();
     if (await rollBack(run, begun.tenant, reasonOf(error), { own })) {
@@ -171,7 +170,7 @@ async function holdOldTenant(run: Run, tenant: Migrating): Promise<void> {
   if (old === undefined) return;
   await old.requireMovable(tenant.migration.oldTenant!.generation, run.tenantId);
   await run.recordDeparture(tenant, 'held');
-  await run.api.call(routes.putArrival({ tenantId: run.tenantId, body: await old.exported() }));
+  await run.api.call('putArrival', { tenantId: run.tenantId, body: await old.exported() });
 }
 
 /** Copies a source whose fence has been raised. @returns why the copy must not serve */

@@ -1,4 +1,4 @@
-import { routes } from '../../client/api/generated/routes.ts';
+import type { Input } from '../../client/api/request.ts';
 import { differenceOf } from '../../contracts/api/migration/fingerprint.ts';
 import { CliError } from '../system/errors.ts';
 import { awaitSourceStop } from './await-source-stop.ts';
@@ -40,14 +40,11 @@ export async function finish(run: Run, tenant: Migrating, options: FinishOptions
 }
 
 /** The API refuses this until the tenant has a backup of its own. */
-async function recordEnd(
-  { context, api, tenantId, options }: Run,
-  body: Parameters<typeof routes.finishMigration>[0]['body'],
-) {
+async function recordEnd({ context, api, tenantId, options }: Run, body: Input<'finishMigration'>['body']) {
   const deadline = context.world.now().getTime() + options.timeout * 1_000;
   for (let tries = 0; ; tries += 1) {
     try {
-      return await api.call(routes.finishMigration({ tenantId, body }));
+      return await api.call('finishMigration', { tenantId, body });
     } catch (error) {
       const lacksBackup = error instanceof CliError && error.code === 'not-available';
       if (!lacksBackup || context.world.now().getTime() > deadline) throw error;

@@ -1,6 +1,5 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
-import type { Body } from '../../client/api/request.ts';
+import { type Body, requestFor } from '../../client/api/request.ts';
 import { describeDeparture, type TenantAddress } from '../../contracts/api/migration/departure.ts';
 import { issueClient, keyFor } from '../credentials/client-files.ts';
 import { type Api, createApi } from '../deployment/api.ts';
@@ -55,7 +54,7 @@ export class OldTenant {
       fromUrl === undefined ? recorded : await inContext(world, { url: fromUrl });
     const target = place && place.url !== here.target.url ? await resolveTarget(there, place) : here.target;
     const api = target.url === here.target.url ? here : createApi(there, target);
-    const document = await api.call(routes.getTenant({ tenantId }));
+    const document = await api.call('getTenant', { tenantId });
     if (recorded && recorded.id !== document.id)
       throw new UsageError(
         `The source of this migration is "${recorded.tenantId}" at ${recorded.url}, with the id ${recorded.id}. "${tenantId}" at ${target.url} is another tenant.`,
@@ -68,9 +67,10 @@ export class OldTenant {
   }
 
   read(): Promise<TenantDocument> {
-    return this.#api.call(
-      routes.getTenant({ tenantId: this.document.tenantId, query: { ifId: this.document.id } }),
-    );
+    return this.#api.call('getTenant', {
+      tenantId: this.document.tenantId,
+      query: { ifId: this.document.id },
+    });
   }
 
   /** @param generation of the spec that the new tenant has copied @throws CliError */
@@ -107,26 +107,26 @@ export class OldTenant {
 
   async #issueAfterCutover() {
     const { key, csr } = keyFor('root');
-    const request = routes.issueForMove({ tenantId: this.document.tenantId, body: { csr } });
+    const request = requestFor('issueForMove', { tenantId: this.document.tenantId, body: { csr } });
     return { ...(await this.#api.call(request)), privateKey: key };
   }
 
   /** What the new tenant gets from this one, besides its spec and its data. */
   async exported(): Promise<Pick<Body<'ArrivalRequest'>, 'ca' | 'oldTenant'>> {
     const { tenantId, generation } = this.document;
-    const { ca } = await this.#api.call(routes.exportCa({ tenantId }));
+    const { ca } = await this.#api.call('exportCa', { tenantId });
     return { ca, oldTenant: { ...this.address, generation } };
   }
 
   /** @param body the new tenant's exported CA */
   takeBackCertificates(body: Body<'ReturnCertificatesRequest'>): Promise<TenantDocument> {
-    return this.#api.call(routes.returnCertificates({ tenantId: this.document.tenantId, body }));
+    return this.#api.call('returnCertificates', { tenantId: this.document.tenantId, body });
   }
 
   /** What the new tenant does not get. */
   async leftBehind(): Promise<string[]> {
     const { tenantId } = this.document;
-    const { backups } = await this.#api.call(routes.listBackups({ tenantId }));
+    const { backups } = await this.#api.call('listBackups', { tenantId });
     const kept = backups.flatMap(({ kept, backupId }) =>
       kept && kept.until > kept.at ? (kept.name ?? backupId) : [],
     );
@@ -141,6 +141,6 @@ export class OldTenant {
 
   record(departure: Omit<Body<'DepartureRequest'>, 'id'>): Promise<TenantDocument> {
     const { tenantId, id } = this.document;
-    return this.#api.call(routes.putDeparture({ tenantId, body: { ...departure, id } }));
+    return this.#api.call('putDeparture', { tenantId, body: { ...departure, id } });
   }
 }

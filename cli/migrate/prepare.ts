@@ -1,5 +1,4 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Body } from '../../client/api/request.ts';
 import { changedFields, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
 import { startFailureLines } from '../deployment/start-failure.ts';
@@ -87,7 +86,7 @@ export async function prepare(
   if (old === undefined)
     await remember(api, tenant, { ...source.access.options, endpoints: endpoints.join() });
   else if (fromProfile !== undefined) await remember(api, tenant, { fromProfile });
-  tenant = (await api.call(routes.prepareMigration({ tenantId, body: { identity } }))) as Migrating;
+  tenant = (await api.call('prepareMigration', { tenantId, body: { identity } })) as Migrating;
   return { tenant, source, facts };
 }
 
@@ -115,7 +114,7 @@ async function create(
   { facts, migrateFrom, wanted, old }: Origin,
   { cell }: PrepareOptions,
 ): Promise<Migrating> {
-  const { offered } = await api.call(routes.getVersions());
+  const { offered } = await api.call('getVersions');
   let tenant: TenantDocument;
   if (old === undefined) {
     const { spec, warnings } = specForSource(
@@ -124,9 +123,11 @@ async function create(
       wanted,
     );
     for (const text of warnings) context.progress(`Warning: ${text}`);
-    ({ tenant } = await api.call(
-      routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec, migrateFrom } }),
-    ));
+    ({ tenant } = await api.call('putTenant', {
+      tenantId,
+      query: { ifAbsent: 'true' },
+      body: { spec, migrateFrom },
+    }));
   } else {
     const spec = specForMove(
       old.document.spec,
@@ -134,7 +135,7 @@ async function create(
       wanted,
     );
     const body = { ...(await old.exported()), spec, migrateFrom, ...(cell && { cell }) };
-    tenant = await api.call(routes.putArrival({ tenantId, body }));
+    tenant = await api.call('putArrival', { tenantId, body });
   }
   const { members, version, size, quotaMiB, maxRequestKiB, maxTxnOps, autoCompaction } = tenant.spec;
   context.progress(
@@ -164,7 +165,7 @@ export function requireSameSpec({ tenantId, spec }: Migrating, wanted: Spec): vo
 /** Returns when all members can start from a copy, so that no launch falls into the pause. */
 export async function awaitMembers(run: Run): Promise<Migrating> {
   const { context, api, tenantId } = run;
-  await api.call(routes.prepareMigration({ tenantId }));
+  await api.call('prepareMigration', { tenantId });
   const shown = new Set<string>();
   return run.until('the members', (tenant) => {
     const { migration, members, spec } = tenant;

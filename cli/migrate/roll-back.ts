@@ -1,5 +1,4 @@
 import type { MigrationDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
 import { CliError } from '../system/errors.ts';
 import { fencesOf, liftFences, probeVoters } from './fence.ts';
@@ -9,13 +8,11 @@ import type { Migrating, Run } from './run.ts';
 type Attempt = NonNullable<MigrationDocument['attempt']>;
 
 const cancel = ({ api, tenantId }: Run, { number }: Attempt, reason: string, fenceIsLifted = false) =>
-  api.call(
-    routes.cancelMigrationAttempt({
-      tenantId,
-      attempt: String(number),
-      body: { reason: reason.slice(0, 500), fenceIsLifted },
-    }),
-  );
+  api.call('cancelMigrationAttempt', {
+    tenantId,
+    attempt: String(number),
+    body: { reason: reason.slice(0, 500), fenceIsLifted },
+  });
 
 /** What only the run that began an attempt knows about it. */
 export interface OwnAttempt {

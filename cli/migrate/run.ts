@@ -1,5 +1,4 @@
 import type { MigrationDocument, TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Body } from '../../client/api/request.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import { fenceOf } from '../../contracts/api/migration/fence.ts';
@@ -138,7 +137,7 @@ export class Run {
   /** Undefined if there is no such tenant. @throws CliError if it is not the target of a migration */
   async find(): Promise<Migrating | undefined> {
     const { tenantId } = this;
-    const tenant = await this.api.call(routes.getTenant({ tenantId })).catch((error: unknown) => {
+    const tenant = await this.api.call('getTenant', { tenantId }).catch((error: unknown) => {
       if (error instanceof CliError && error.code === 'not-found') return undefined;
       throw error;
     });

@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import { differenceOf } from '../../contracts/api/migration/fingerprint.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import { CliError } from '../system/errors.ts';
@@ -68,7 +67,7 @@ export class SourceWatch {
     if (change !== undefined) await diverged(this.#run, this.#tenant, change, this.#access.etcdctl);
     if (!this.isUnfenced && answers.some(({ refusesWrites }) => refusesWrites === false)) {
       this.isUnfenced = true;
-      await api.call(routes.finishMigration({ tenantId, body: { source: 'unfenced' } }));
+      await api.call('finishMigration', { tenantId, body: { source: 'unfenced' } });
     }
     const proven = answers.filter(({ refusesWrites }) => refusesWrites);
     const unproven = identity
@@ -108,7 +107,7 @@ export async function diverged(
   etcdctl = 'etcdctl',
 ): Promise<never> {
   const problem = `it ${change}`;
-  await api.call(routes.finishMigration({ tenantId, body: { source: 'changed', problem } }));
+  await api.call('finishMigration', { tenantId, body: { source: 'changed', problem } });
   const { oldTenant, attempt } = migration;
   const { revision } = attempt!.expected!;
   const next = oldTenant

@@ -1,6 +1,5 @@
 import { type Command, Option } from 'commander';
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import {
   type EndpointChoice,
   endpointChoices,
@@ -76,7 +75,7 @@ export async function chosenConnection(
   isForThisMachine = false,
 ): Promise<PresentConnection> {
   const connection = await currentConnection(api, tenantId);
-  const read = api.call(routes.getTenant({ tenantId }));
+  const read = api.call('getTenant', { tenantId });
   // A caller who may only connect gets no hint.
   const tenant = await (options.endpoints === 'own' ? read : read.catch(unlessCliError));
   const own = chosenOwnName(tenantId, tenant, options);

@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { relativeTime } from '../../client/text/spans.ts';
 import { type Backup, backupNamed, backupNameSchema } from '../../contracts/api/backups/backup.ts';
@@ -115,8 +114,8 @@ function shownTime(context: CommandContext, text: string, time: string, flag = '
 }
 
 async function listBackups(api: Api, tenantId: string, deletedId: string | undefined): Promise<Listed> {
-  if (deletedId === undefined) return await api.call(routes.listBackups({ tenantId }));
-  const { items } = await api.call(routes.listLives({ tenantId }));
+  if (deletedId === undefined) return await api.call('listBackups', { tenantId });
+  const { items } = await api.call('listLives', { tenantId });
   return { backups: items.find(({ id }) => id === deletedId)?.backups ?? [], restorable: null };
 }
 

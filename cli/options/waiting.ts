@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
 import type { Operation, TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer, RequestFor } from '../../client/api/request.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import type { Api } from '../deployment/api.ts';
@@ -72,7 +71,7 @@ export async function submit<T extends Changed>(
     context.progress(`${messages.doing} "${tenantId}"`);
     const operation = await follow(context, api, changed.operation, options);
     changed = {
-      tenant: await api.call(routes.getTenant({ tenantId })),
+      tenant: await api.call('getTenant', { tenantId }),
       operation,
     };
   }

@@ -1,6 +1,5 @@
 import { tmpdir } from 'node:os';
 import type { Snapshot } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { describeTransfer } from '../../contracts/api/transfer.ts';
 import { S3Client } from '../../contracts/s3/client.ts';
@@ -60,12 +59,10 @@ export async function uploadForImport(
     );
     for (const line of [...alarmWarnings(source.name, facts), notImported(facts)]) context.progress(line);
     const ask = (key?: string): Promise<UploadGrant> =>
-      api.call(
-        routes.grantUpload({
-          tenantId,
-          body: { spec, bytes, etcdVersion, ...(key !== undefined && { key }) },
-        }),
-      );
+      api.call('grantUpload', {
+        tenantId,
+        body: { spec, bytes, etcdVersion, ...(key !== undefined && { key }) },
+      });
     const grant = await ask();
     const { key } = grant;
     const uploaded = await uploadFile(context, api, source, grant, { renew: () => ask(key) });

@@ -1,5 +1,4 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import { cutOffNotices, usersNotice } from '../../client/text/cut-off.ts';
 import { describeShortened, shortenedBy } from '../../contracts/api/backups/shortened.ts';
 import { keptValues } from '../../contracts/api/requests/declaration.ts';
@@ -24,7 +23,7 @@ const unlessRefused = <T>(read: Promise<T>): Promise<T | undefined> =>
 
 /** Reads a tenant before a write. Undefined if it does not exist or the caller may not read it. */
 export const findTenant = (api: Api, tenantId: string): Promise<TenantDocument | undefined> =>
-  unlessRefused(api.call(routes.getTenant({ tenantId })));
+  unlessRefused(api.call('getTenant', { tenantId }));
 
 /** Prints which clients a change of the spec cuts off. @returns whether there are any */
 export async function warnOfCutOff(
@@ -35,7 +34,7 @@ export async function warnOfCutOff(
 ): Promise<boolean> {
   const notices = cutOffNotices(tenantId, spec, wanted);
   if (notices.length === 0) return false;
-  const list = await unlessRefused(api.call(routes.listCredentials({ tenantId })));
+  const list = await unlessRefused(api.call('listCredentials', { tenantId }));
   context.progress(`Warning: this change cuts off clients of "${tenantId}".`);
   for (const line of [...notices, ...usersNotice(list?.certificates ?? [])]) context.progress(`  ${line}`);
   return true;
@@ -105,7 +104,7 @@ export async function warnOfShortening(
     after.monthlyBackups < spec.monthlyBackups ||
     after.backup.pointInTimeHours < spec.backup.pointInTimeHours;
   if (!isShorter) return false;
-  const list = await unlessRefused(api.call(routes.listBackups({ tenantId })));
+  const list = await unlessRefused(api.call('listBackups', { tenantId }));
   const shortened = shortenedBy(list?.backups ?? [], spec, after, context.world.now());
   if (shortened.length > 0)
     context.progress(

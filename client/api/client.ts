@@ -1,9 +1,16 @@
 /**
- * The client of the provisioning API, for the CLI, the console and the EtcdTenant construct. It runs in Node and in
- * browsers. Each of the three supplies an `Exchange`, built on `send`, that decides when to retry and what to tell its
- * user.
+ * The core of the typed client, which runs in Node and in browsers. `NannyClient`, the CLI, the console and the EtcdTenant
+ * construct each supply an `Exchange`, built on `send`, that decides when to retry and what to tell their user.
  */
-import { type ApiRequest, type RequestFor, withQuery } from './request.ts';
+import type { Calls } from '../generated/calls.ts';
+import {
+  type ApiRequest,
+  type Input,
+  type InputArgument,
+  type RequestFor,
+  requestFor,
+  withQuery,
+} from './request.ts';
 
 export interface Reply<T = unknown> {
   /** A request for a change is answered with 200 if there was nothing to change, and otherwise with 202. */
@@ -21,9 +28,14 @@ interface Page<T = unknown> {
 
 /**
  * Responses have the types of this release and are not validated, so that a newer control plane may send
- * more fields. The response to a request that is not from generated/routes.ts is `unknown`.
+ * more fields. The response to a request that is written by hand is `unknown`.
  */
 export interface ApiClient {
+  /** Calls a route by its `operationId`. */
+  call<Name extends keyof Calls>(
+    name: Name,
+    ...input: InputArgument<Input<Name>>
+  ): Promise<Calls[Name]['output']>;
   call<T>(request: RequestFor<T>): Promise<T>;
   call(request: ApiRequest): Promise<unknown>;
   /** Like `call`, with the status. */
@@ -32,7 +44,8 @@ export interface ApiClient {
 }
 
 export function createClient(exchange: Exchange): ApiClient {
-  const call = async (request: ApiRequest) => (await exchange(request)).body;
+  const call = async (what: keyof Calls | ApiRequest, input?: Input<keyof Calls>) =>
+    (await exchange(typeof what === 'string' ? requestFor(what, input) : what)).body;
   return { call, exchange } as ApiClient;
 }
 

@@ -1,4 +1,5 @@
-import type { Schemas } from '../generated/calls.ts';
+import type { Calls, Schemas } from '../generated/calls.ts';
+import { shapes } from '../generated/shapes.ts';
 
 export interface ApiRequest {
   readonly method: 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE';
@@ -12,7 +13,7 @@ export interface ApiRequest {
 
 declare const answer: unique symbol;
 
-/** A request from generated/routes.ts. Its type carries the type of the response, which has no counterpart at run time. */
+/** The type of such a request carries the type of its response, which has no counterpart at run time. */
 export interface RequestFor<T> extends ApiRequest {
   readonly [answer]: T;
 }
@@ -30,22 +31,31 @@ type Sent<T> = { readonly [K in keyof T]: K extends 'spec' ? object : DeepReadon
 
 type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonly<T[K]> } : T;
 
-/** Makes the requests of one route from its path parameters, query and body. */
-export type Route<Input, T> = ((
-  ...input: Record<never, never> extends Input ? [input?: Input] : [input: Input]
-) => RequestFor<T>) &
-  Pick<ApiRequest, 'method' | 'path'>;
+/** The path parameters, query and body of the call with this `operationId`. */
+export type Input<Name extends keyof Calls> = WithSentBody<Calls[Name]['input']>;
 
-/** @param path with its parameters in braces */
-export function route<Input, T>(method: ApiRequest['method'], path: string): Route<Input, T> {
+type WithSentBody<T> = { readonly [K in keyof T]: K extends 'body' ? Sent<T[K]> : T[K] };
+
+/** An input without required fields may be omitted. */
+export type InputArgument<T> = Record<never, never> extends T ? [input?: T] : [input: T];
+
+/**
+ * Makes the requests of one route from its path parameters, query and body.
+ * @param path with its parameters in braces
+ */
+export function route<Given, T>(method: ApiRequest['method'], path: string) {
   const build = ({ query, body, ...parameters }: Record<string, unknown> = {}) => ({
     method,
     path: path.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(String(parameters[name]))),
     ...(query !== undefined && { query }),
     ...(body !== undefined && { body }),
   });
-  return Object.assign(build, { method, path }) as unknown as Route<Input, T>;
+  return build as unknown as (...input: InputArgument<Given>) => RequestFor<T>;
 }
+
+/** The request of a call, for code that passes it on before it is sent. */
+export const requestFor = <Name extends keyof Calls>(name: Name, ...input: InputArgument<Input<Name>>) =>
+  route<Input<Name>, Calls[Name]['output']>(shapes[name].method, shapes[name].path)(...input);
 
 /** Adds parameters to the query of a request. */
 export const withQuery = <R extends ApiRequest>(request: R, query: ApiRequest['query']): R => ({

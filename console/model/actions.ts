@@ -1,5 +1,4 @@
-import { routes } from '../../client/api/generated/routes.ts';
-import type { Answer, RequestFor } from '../../client/api/request.ts';
+import { type Answer, type RequestFor, requestFor } from '../../client/api/request.ts';
 import { disruptiveActions } from '../../client/text/disruptive.ts';
 import { operationNoun } from '../../contracts/api/wording/operations.ts';
 import type { Dialog } from '../../contracts/spec/spec-field.ts';
@@ -63,15 +62,15 @@ const change =
     const { spec, words } = settingsOf(settingsIn(dialog), values);
     const isFast = values.fast === 'true';
     return {
-      call: routes.patchTenant({ tenantId, body: { spec, ...(isFast && { fast: true }) } }),
+      call: requestFor('patchTenant', { tenantId, body: { spec, ...(isFast && { fast: true }) } }),
       words: [command, tenantId, ...words, ...(isFast ? ['--fast'] : [])],
     };
   };
 
 const post =
-  (command: string, route: (input: { tenantId: string }) => Plan['call']) =>
+  (command: string, name: `${'take' | 'prove'}Backup` | `${'resume' | 'hibernate' | 'wake'}Tenant`) =>
   (tenantId: string): Plan => ({
-    call: route({ tenantId }),
+    call: requestFor(name, { tenantId }),
     words: [...command.split(' '), tenantId],
   });
 
@@ -92,7 +91,7 @@ export const createFields = (versions: Versions | undefined): readonly Field[] =
 export function planCreate(tenantId: string, values: Values): Plan {
   const { spec, words } = settingsOf(createSettings, values);
   return {
-    call: routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec } }),
+    call: requestFor('putTenant', { tenantId, query: { ifAbsent: 'true' }, body: { spec } }),
     words: ['create', tenantId, ...words, '--if-absent'],
   };
 }
@@ -104,7 +103,7 @@ export const actions: readonly Action[] = [
     title: 'Approve recovery',
     description: disruptiveActions.approve.effect,
     plan: (tenantId, { question }) => ({
-      call: routes.approveRecovery({ tenantId, ...(question && { body: { question } }) }),
+      call: requestFor('approveRecovery', { tenantId, ...(question && { body: { question } }) }),
       words: ['approve', tenantId, ...(question ? ['--question', question] : [])],
     }),
   },
@@ -177,7 +176,7 @@ export const actions: readonly Action[] = [
     request: 'backup',
     title: 'Back up now',
     description: 'Takes a full snapshot in addition to the scheduled snapshots and the change stream.',
-    plan: post('backup create', routes.takeBackup),
+    plan: post('backup create', 'takeBackup'),
   },
   {
     id: 'drill',
@@ -185,7 +184,7 @@ export const actions: readonly Action[] = [
     title: 'Verify backup',
     description:
       'Restores the newest backup in a separate task and compares it with the cluster, which keeps serving.',
-    plan: post('backup verify', routes.proveBackup),
+    plan: post('backup verify', 'proveBackup'),
   },
   {
     id: 'backups',
@@ -204,7 +203,7 @@ export const actions: readonly Action[] = [
     description: 'Stops automatic repairs until you resume automation. The cluster keeps serving.',
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
-      call: routes.pauseTenant({ tenantId, body: reason === '' ? {} : { reason } }),
+      call: requestFor('pauseTenant', { tenantId, body: reason === '' ? {} : { reason } }),
       words: ['pause', tenantId, ...(reason === '' ? [] : ['--reason', reason])],
     }),
   },
@@ -213,7 +212,7 @@ export const actions: readonly Action[] = [
     request: 'update',
     title: 'Resume automation',
     description: 'Resumes automatic repairs and pending operations.',
-    plan: post('resume', routes.resumeTenant),
+    plan: post('resume', 'resumeTenant'),
   },
   {
     id: 'auth',
@@ -244,7 +243,7 @@ export const actions: readonly Action[] = [
     description: disruptiveActions.revoke.effect,
     fields: () => [{ name: 'user', label: 'User', kind: 'text', isRequired: true }, reasonField],
     plan: (tenantId, { user = 'USER', reason = '' }) => ({
-      call: routes.withdrawCredentials({ tenantId, body: { user, ...(reason !== '' && { reason }) } }),
+      call: requestFor('withdrawCredentials', { tenantId, body: { user, ...(reason !== '' && { reason }) } }),
       words: ['cert', 'revoke', tenantId, '--user', user, ...(reason === '' ? [] : ['--reason', reason])],
     }),
   },
@@ -256,7 +255,7 @@ export const actions: readonly Action[] = [
       'Replaces the certificate authority (CA). Clients switch first: restart each with a new certificate and the new ca.pem. Members switch when the last old client certificate has expired.',
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
-      call: routes.rotateCertificateAuthority({
+      call: requestFor('rotateCertificateAuthority', {
         tenantId,
         body: { retireOldNow: false, ...(reason !== '' && { reason }) },
       }),
@@ -270,7 +269,7 @@ export const actions: readonly Action[] = [
     description: disruptiveActions['retire-ca'].effect,
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
-      call: routes.rotateCertificateAuthority({
+      call: requestFor('rotateCertificateAuthority', {
         tenantId,
         body: { retireOldNow: true, ...(reason !== '' && { reason }) },
       }),
@@ -288,14 +287,14 @@ export const actions: readonly Action[] = [
     request: 'hibernate',
     title: 'Hibernate',
     description: disruptiveActions.hibernate.effect,
-    plan: post('hibernate', routes.hibernateTenant),
+    plan: post('hibernate', 'hibernateTenant'),
   },
   {
     id: 'wake',
     request: 'wake',
     title: 'Wake up',
     description: 'Starts a new cluster from the hibernation snapshot.',
-    plan: post('wake', routes.wakeTenant),
+    plan: post('wake', 'wakeTenant'),
   },
   {
     id: 'protection',
@@ -313,7 +312,7 @@ export const actions: readonly Action[] = [
     description: disruptiveActions.delete.effect,
     fields: () => [{ name: 'noFinalBackup', label: 'Skip the final backup', kind: 'check' }],
     plan: (tenantId, { noFinalBackup }) => ({
-      call: routes.deleteTenant({
+      call: requestFor('deleteTenant', {
         tenantId,
         ...(noFinalBackup === 'true' && { query: { finalBackup: 'false' } }),
       }),
@@ -333,7 +332,7 @@ export const replaceMember = (member: string): Action => ({
   description: 'A new member joins in the same zone before this member leaves.',
   fields: () => [reasonField, fastField],
   plan: (tenantId, { reason = '', fast }) => ({
-    call: routes.replaceMember({
+    call: requestFor('replaceMember', {
       tenantId,
       member,
       body: { ...(reason !== '' && { reason }), ...(fast === 'true' && { fast: true }) },
@@ -355,7 +354,10 @@ export const revokeCertificate = (serialNumber: string, user: string): Action =>
   description: `Revokes certificate ${serialNumber} of user "${user}". ${disruptiveActions.revoke.effect}`,
   fields: () => [reasonField],
   plan: (tenantId, { reason = '' }) => ({
-    call: routes.withdrawCredentials({ tenantId, body: { serialNumber, ...(reason !== '' && { reason }) } }),
+    call: requestFor('withdrawCredentials', {
+      tenantId,
+      body: { serialNumber, ...(reason !== '' && { reason }) },
+    }),
     // The CLI reads a serial number as whole bytes.
     words: [
       'cert',
@@ -372,7 +374,7 @@ export const dismissExpiry = ({ id, message }: TenantDocument['expiring'][number
   title: 'Dismiss warning',
   description: `${message} Dismiss the warning only if no client needs it any more.`,
   plan: (tenantId) => ({
-    call: routes.dismissCredentials({ tenantId, body: { id } }),
+    call: requestFor('dismissCredentials', { tenantId, body: { id } }),
     words: ['cert', 'dismiss', tenantId, id],
   }),
 });
@@ -382,7 +384,7 @@ export const acknowledgeLoss = ({ id, message }: TenantDocument['losses'][number
   title: 'Acknowledge loss',
   description: `${message} Acknowledging it ends this warning and its alarm. The availability report keeps it.`,
   plan: (tenantId) => ({
-    call: routes.acknowledgeLosses({ tenantId, body: { id } }),
+    call: requestFor('acknowledgeLosses', { tenantId, body: { id } }),
     words: ['acknowledge', tenantId, '--loss', String(id)],
   }),
 });
@@ -395,7 +397,7 @@ export const cancelOperation = (operationId: string, kind: Operation['kind']): A
     'Rolls back the changes that the operation has made so far. If a rollback would be unsafe, the request is rejected with the reason.',
   fields: () => [reasonField],
   plan: (tenantId, { reason = '' }) => ({
-    call: routes.cancelOperation({ tenantId, operationId, body: reason === '' ? {} : { reason } }),
+    call: requestFor('cancelOperation', { tenantId, operationId, body: reason === '' ? {} : { reason } }),
     words: ['cancel', tenantId, operationId, ...(reason === '' ? [] : ['--reason', reason])],
   }),
 });
@@ -430,7 +432,7 @@ export const planRestore = (
   into: string,
   { dryRun = false, endLeases = false, acceptSuspect = false, maxLostRevisions }: RestoreChoices = {},
 ): Plan<Answer<'Restore'>> => ({
-  call: routes.restoreTenant({
+  call: requestFor('restoreTenant', {
     tenantId,
     body: {
       to: restoreTarget(to),

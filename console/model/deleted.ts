@@ -1,5 +1,5 @@
 /** Restoring a deleted tenant. */
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import { endLeasesField, type Plan, restoreTarget, type Values } from './actions.ts';
 import { type Field, namePattern } from './fields.ts';
 
@@ -40,7 +40,7 @@ export function planRestoreDeleted({ tenantId, id }: DeletedTenant, values: Valu
   const [endLeases, acceptSuspect] = [values.endLeases === 'true', values.acceptSuspect === 'true'];
   const choices = { ...(endLeases && { endLeases }), ...(acceptSuspect && { acceptSuspect }) };
   return {
-    call: routes.restoreLife({
+    call: requestFor('restoreLife', {
       tenantId,
       lifeId: id,
       body: { to: restoreTarget(to), dryRun: false, into, ...choices },

@@ -1,4 +1,4 @@
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import { readKeepPeriod } from '../../client/text/keep-period.ts';
 import { relativeTime } from '../../client/text/spans.ts';
 import type { Plan, Values } from './actions.ts';
@@ -31,13 +31,13 @@ export function planKeep({ tenantId, backupId: backup }: Backup, values: Values,
   const [period, name] = [values.period!, values.name?.trim()];
   const body = { seconds: readKeepPeriod(period, now), ...(name && { name }) };
   return {
-    call: routes.keepBackup({ tenantId, backup, body }),
+    call: requestFor('keepBackup', { tenantId, backup, body }),
     words: ['backup', 'keep', tenantId, backup, '--keep', period, ...(name ? ['--name', name] : [])],
   };
 }
 
 export const planRelease = ({ tenantId, backupId: backup }: Backup): Plan => ({
-  call: routes.releaseBackup({ tenantId, backup }),
+  call: requestFor('releaseBackup', { tenantId, backup }),
   words: ['backup', 'release', tenantId, backup, '--yes'],
 });
 

@@ -1,6 +1,6 @@
 /** The actions on etcd users. */
 
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import { cutOffNotices } from '../../client/text/cut-off.ts';
 import { permissionProblems } from '../../contracts/api/requests/new-values.ts';
 import { meaningOfPermissions, type Permissions } from '../../contracts/spec/users.ts';
@@ -51,7 +51,7 @@ function optionsFor({ read, write }: Required<Permissions>): [Permissions, strin
 function planUser(tenantId: string, user: string, values: Values): Plan {
   const [permissions, options] = optionsFor(permissionsIn(values));
   return {
-    call: routes.changeUsers({ tenantId, body: { users: { [user]: permissions } } }),
+    call: requestFor('changeUsers', { tenantId, body: { users: { [user]: permissions } } }),
     words: ['user', 'set', tenantId, user, ...options],
   };
 }
@@ -100,7 +100,7 @@ export const removeUser = (user: string): Action => ({
     return cutOffNotices(tenantId, spec, { users }).join(' ');
   },
   plan: (tenantId) => ({
-    call: routes.changeUsers({ tenantId, body: { users: { [user]: null } } }),
+    call: requestFor('changeUsers', { tenantId, body: { users: { [user]: null } } }),
     words: ['user', 'remove', tenantId, user],
   }),
 });

@@ -1,7 +1,7 @@
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import type { Plan, Values } from './actions.ts';
 
 export const planZone = (verb: 'evacuate' | 'resume', zone: string, { reason = '' }: Values): Plan => ({
-  call: routes[`${verb}Zone`]({ zone, body: reason === '' ? {} : { reason } }),
+  call: requestFor(`${verb}Zone`, { zone, body: reason === '' ? {} : { reason } }),
   words: ['zone', verb, zone, ...(reason === '' ? [] : ['--reason', reason])],
 });

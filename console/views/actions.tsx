@@ -1,6 +1,5 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { isDisruptive } from '../../client/text/disruptive.ts';
 import { api } from '../client.ts';
 import { type Action, backupActions, refusalFor } from '../model/actions.ts';
@@ -34,7 +33,7 @@ export function ActionHost(props: {
   const [action, open] = useState<Action>();
   const [versions, setVersions] = useState<Versions>();
   useEffect(() => {
-    if (tab === 'settings') api.call(routes.getVersions()).then(setVersions, () => {});
+    if (tab === 'settings') api.call('getVersions').then(setVersions, () => {});
   }, [tab]);
   return (
     <ActionContext.Provider value={{ tenant, open }}>

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks';
 import { allPages } from '../../client/api/client.ts';
-import { routes } from '../../client/api/generated/routes.ts';
-import type { Answer } from '../../client/api/request.ts';
+import { type Answer, requestFor } from '../../client/api/request.ts';
 import {
   fleetTotals,
   leastAvailableFirst,
@@ -43,7 +42,7 @@ export function TenantAvailability({ tenantId }: { readonly tenantId: string }) 
   const [days, setDays] = useState(30);
   const { data, problem } = usePoll(
     `availability ${tenantId} ${days}`,
-    () => api.call(routes.getAvailability({ tenantId, query: queryFor(days) })),
+    () => api.call('getAvailability', { tenantId, query: queryFor(days) }),
     { minMs: 30_000, maxMs: 60_000 },
   );
   return (
@@ -71,8 +70,11 @@ export function FleetAvailability() {
   const { data, problem } = usePoll(
     `availability ${days}`,
     async () => [
-      ...(await allPages(api, routes.listAvailability({ query: queryFor(days) }))),
-      ...(await allPages(api, routes.listAvailability({ query: { ...queryFor(days), tenants: 'deleted' } }))),
+      ...(await allPages(api, requestFor('listAvailability', { query: queryFor(days) }))),
+      ...(await allPages(
+        api,
+        requestFor('listAvailability', { query: { ...queryFor(days), tenants: 'deleted' } }),
+      )),
     ],
     { minMs: 600_000, maxMs: 600_000 },
   );

@@ -1,6 +1,5 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { disruptiveActions } from '../../client/text/disruptive.ts';
 import { describeGap } from '../../client/text/gaps.ts';
 import { shortTime } from '../../client/text/spans.ts';
@@ -51,7 +50,7 @@ export function Backups({
 }) {
   const { data, problem, refresh } = usePoll(
     `backups ${tenantId}`,
-    () => api.call(routes.listBackups({ tenantId })),
+    () => api.call('listBackups', { tenantId }),
     {
       minMs: 3_000,
       maxMs: 15_000,

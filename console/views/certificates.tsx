@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { type Action, dismissExpiry, revokeCertificate } from '../model/actions.ts';
@@ -23,7 +22,7 @@ export function Certificates(props: {
   const { tenantId, expiring = [] } = tenant;
   const { data, problem, refresh } = usePoll(
     `certificates ${tenantId}`,
-    () => api.call(routes.listCredentials({ tenantId })),
+    () => api.call('listCredentials', { tenantId }),
     { minMs: 5_000, maxMs: 30_000 },
   );
   const [search, setSearch] = useState('');

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { allPages } from '../../client/api/client.ts';
-import { routes } from '../../client/api/generated/routes.ts';
+import { requestFor } from '../../client/api/request.ts';
 import { describeLeases } from '../../contracts/api/wording/leases.ts';
 import { api } from '../client.ts';
 import { useNow, usePoll } from '../hooks.ts';
@@ -62,7 +62,7 @@ function DeletedList(props: {
 }
 
 async function readDeleted(tenantId: string): Promise<DeletedTenant[]> {
-  const { items } = await api.call(routes.listLives({ tenantId }));
+  const { items } = await api.call('listLives', { tenantId });
   return items.flatMap(({ id, deletedAt, keptUntil, backups }) =>
     deletedAt && keptUntil
       ? { tenantId, id, deletedAt, keptUntil, snapshots: backups.length, isNameInUse: false }
@@ -103,7 +103,7 @@ export function AbsentTenant(props: {
 const mostShown = 50;
 
 async function readAllDeleted() {
-  const pages = await allPages(api, routes.listDeletedTenants());
+  const pages = await allPages(api, requestFor('listDeletedTenants'));
   return {
     items: pages.flatMap(({ items }) => items).sort((a, b) => b.deletedAt.localeCompare(a.deletedAt)),
     unreadable: pages.flatMap(({ unreadable = [] }) => unreadable),

@@ -1,6 +1,5 @@
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { withQuery } from '../../client/api/request.ts';
 import { cutOffNotices, usersNotice } from '../../client/text/cut-off.ts';
 import { isDisruptive } from '../../client/text/disruptive.ts';
@@ -106,7 +105,7 @@ export function Fields({ fields, values, onChange, problems = [] }: FieldsProps)
 }
 
 function CutOff({ tenantId, notices }: { readonly tenantId: string; readonly notices: readonly string[] }) {
-  const { data } = usePoll(`users ${tenantId}`, () => api.call(routes.listCredentials({ tenantId })), {
+  const { data } = usePoll(`users ${tenantId}`, () => api.call('listCredentials', { tenantId }), {
     minMs: 30_000,
     maxMs: 60_000,
   });

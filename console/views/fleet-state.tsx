@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { plannedText, repairsText, startText } from '../../client/text/queue.ts';
 import { failuresText, zoneHistory } from '../../client/text/zones.ts';
 import { closedZoneText, zoneEffects } from '../../contracts/api/wording/zones.ts';
@@ -15,10 +14,7 @@ import { Panel } from './parts.tsx';
 /** Null for a role that may not see the fleet, such as a team's. */
 async function readState() {
   try {
-    const [queue, { items: zones }] = await Promise.all([
-      api.call(routes.getQueue()),
-      api.call(routes.listZones()),
-    ]);
+    const [queue, { items: zones }] = await Promise.all([api.call('getQueue'), api.call('listZones')]);
     return { queue, zones };
   } catch (error) {
     if (error instanceof ApiError && ['forbidden', 'not-allowed'].includes(error.code)) return null;

@@ -1,6 +1,5 @@
 import { Component } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll, useSize } from '../hooks.ts';
 import { createFields, planCreate } from '../model/actions.ts';
@@ -249,7 +248,7 @@ export function Fleet({ query }: { readonly query: string }) {
 function CreateDialog({ onDone }: { readonly onDone: (tenantId: string | undefined) => void }) {
   const [versions, setVersions] = useState<Versions>();
   useEffect(() => {
-    api.call(routes.getVersions()).then(setVersions, () => {});
+    api.call('getVersions').then(setVersions, () => {});
   }, []);
   return (
     <ActionDialog

@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { formatLogFields } from '../../client/text/log-fields.ts';
 import { api } from '../client.ts';
 import { logsLink } from '../model/route.ts';
@@ -78,7 +77,7 @@ function Lines({ tenantId, member, matches, onMembers }: LinesProps) {
   const list = usePagedList<LogLine>({
     async read(cursor) {
       const query = { limit: '200', ...(member && { member }), ...(cursor && { cursor }) };
-      const page = await api.call(routes.getLogs({ tenantId, query }));
+      const page = await api.call('getLogs', { tenantId, query });
       onMembers(page.members);
       return page;
     },

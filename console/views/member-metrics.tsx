@@ -1,5 +1,4 @@
 import { useMemo } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { linesOf, memberCharts, membersIn, stepOf, summaryOf } from '../model/member-metrics.ts';
@@ -17,7 +16,7 @@ async function readSamples(tenantId: string, minutes: number): Promise<MemberSam
   do {
     const cursor = pages.at(-1)?.cursor;
     pages.push(
-      await api.call(routes.getMemberMetrics({ tenantId, query: { ...query, ...(cursor && { cursor }) } })),
+      await api.call('getMemberMetrics', { tenantId, query: { ...query, ...(cursor && { cursor }) } }),
     );
   } while (pages.at(-1)?.cursor !== undefined);
   return pages.flatMap(({ items }) => items);

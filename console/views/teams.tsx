@@ -1,4 +1,3 @@
-import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { costNote, measuresOf, monthlyCost, teamWarnings } from '../../client/text/teams.ts';
 import { api } from '../client.ts';
@@ -9,7 +8,7 @@ import { ErrorMessage, Panel } from './parts.tsx';
 
 /** Each poll reads the record of every team's tenants. */
 const useTeams = (intervalMs: number) =>
-  usePoll('teams', () => api.call(routes.listTeams()), { minMs: intervalMs, maxMs: 4 * intervalMs });
+  usePoll('teams', () => api.call('listTeams'), { minMs: intervalMs, maxMs: 4 * intervalMs });
 
 /** Shown only to a user who can see a team. */
 export function TeamsLink() {

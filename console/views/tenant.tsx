@@ -1,5 +1,4 @@
 import type { ComponentChildren } from 'preact';
-import { routes } from '../../client/api/generated/routes.ts';
 import { type ApiError, api } from '../client.ts';
 import { useLostSince, useNow, usePoll } from '../hooks.ts';
 import { selectionOf } from '../model/data.ts';
@@ -30,8 +29,8 @@ interface Absence {
 
 async function readDetails(tenantId: string): Promise<TenantDetails | Absence> {
   const [found, listed] = await Promise.allSettled([
-    api.call(routes.getTenant({ tenantId })),
-    api.call(routes.listOperations({ tenantId, query: { limit: '30' } })),
+    api.call('getTenant', { tenantId }),
+    api.call('listOperations', { tenantId, query: { limit: '30' } }),
   ]);
   if (found.status === 'fulfilled' && listed.status === 'fulfilled')
     return { tenant: found.value, operations: listed.value.items };

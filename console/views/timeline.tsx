@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../client/api/generated/routes.ts';
 import { withReadableTimes } from '../../client/text/spans.ts';
 import { withoutCaller, withoutQuestion } from '../../contracts/wire/released-texts.ts';
 import { api } from '../client.ts';
@@ -31,7 +30,7 @@ const fewestLoaded = 12;
 function useEvents(tenantId: string, isShown: (event: TimelineEvent) => boolean) {
   const list = usePagedList({
     read: (cursor) =>
-      api.call(routes.getTimeline({ tenantId, query: { limit: '50', ...(cursor && { cursor }) } })),
+      api.call('getTimeline', { tenantId, query: { limit: '50', ...(cursor && { cursor }) } }),
     idOf: ({ eventId }) => eventId,
     isEnough: (events) => events.filter(isShown).length >= fewestLoaded,
     interval: { minMs: 1_000, maxMs: 8_000 },

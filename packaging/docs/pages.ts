@@ -1,7 +1,6 @@
 import { activitiesPage } from './activities.ts';
 import { alarmsPage } from './alarms.ts';
 import { apiPage } from './api.ts';
-import { apiRoutes } from './api-routes.ts';
 import { cliPage, commandsPage } from './cli.ts';
 import { clientShapes, clientTypes, routeAccess } from './client-types.ts';
 import { conditionsPage } from './conditions.ts';
@@ -29,7 +28,6 @@ export const generatedPages: Readonly<Record<string, () => string>> = {
   'docs/reference/spec.md': specPage,
   'docs/reference/terraform.md': terraformPage,
   'lib/constructs/generated/spec-props.ts': constructProps,
-  'client/api/generated/routes.ts': apiRoutes,
   'client/generated/calls.ts': clientTypes,
   'client/generated/shapes.ts': clientShapes,
   'node-image/generated/package.json': imageManifest,

@@ -6,7 +6,7 @@ import { createApi } from '../../cli/deployment/api.ts';
 import { resolveTarget } from '../../cli/deployment/target.ts';
 import type { World } from '../../cli/system/world.ts';
 import { allCommands, commandPath } from '../../cli/terminal/arguments.ts';
-import { routes } from '../../client/api/generated/routes.ts';
+import { endpoints } from '../../lambdas/functions/api/routes/index.ts';
 import { signed } from '../lambdas/api/world.ts';
 import { LocalS3 } from '../node-image/src/support/local-s3.ts';
 import { losses, startLossyProxy } from './support/lossy-proxy.ts';
@@ -180,9 +180,9 @@ test('the scenarios cover every command that calls the API, and every route', ()
     );
   expect(untried).toEqual([]);
 
-  const neverLost = Object.entries(routes).filter(([, { method, path }]) => {
-    const pattern = new RegExp(`^${method} ${path.replaceAll(/\{\w+\}/g, '[^/]+')}[? ]`);
+  const neverLost = endpoints.filter(({ method, path }) => {
+    const pattern = new RegExp(`^${method.toUpperCase()} ${path.replaceAll(/\{\w+\}/g, '[^/]+')}[? ]`);
     return !lost.some((request) => pattern.test(request));
   });
-  expect(neverLost.map(([name]) => name)).toEqual([]);
+  expect(neverLost.map(({ operationId }) => operationId)).toEqual([]);
 });

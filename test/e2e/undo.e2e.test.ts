@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { undo } from '../../cli/data/undo/undo.ts';
-import { routes } from '../../client/api/generated/routes.ts';
 import type { UndoResult } from '../../client/text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
@@ -190,7 +189,7 @@ test('it finds the keys of each deletion that is too large for the change stream
     const written = await etcd.revision();
     // The cluster is idle for a while, so no delta says that its revision is still current.
     const to = await until('the backups to be up to date', async () => {
-      const { restorable } = await cloud.api.call(routes.listBackups({ tenantId }));
+      const { restorable } = await cloud.api.call('listBackups', { tenantId });
       return restorable?.revision === written && new Date(Date.now() + 1_500);
     });
     await until('that time to pass', () => Date.now() > to.getTime());

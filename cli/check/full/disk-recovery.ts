@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { namesDiskAsSource } from '../../../contracts/wire/released-texts.ts';
 import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
@@ -22,7 +21,7 @@ export const diskRecovery: CheckStep = {
     });
     const oldGiB = before.spec.storageGiB;
     const body = { spec: { storageGiB: oldGiB + 1 }, fast: true };
-    await api.call(routes.patchTenant({ tenantId, body }));
+    await api.call('patchTenant', { tenantId, body });
     await until(run, 'the resize to begin', 15, async () =>
       (await tenantOf(run, tenantId)).members.some(({ made }) => (made?.storageGiB ?? 0) > oldGiB),
     );
@@ -54,7 +53,7 @@ export const diskRecovery: CheckStep = {
  */
 async function leaveOnlyDisks(run: Run, tenantId: string): Promise<void> {
   const { api, inventory } = run;
-  await api.call(routes.pauseTenant({ tenantId }));
+  await api.call('pauseTenant', { tenantId });
   try {
     const told = new Set<string>();
     // A launch that began before the pause may still add a task.
@@ -67,6 +66,6 @@ async function leaveOnlyDisks(run: Run, tenantId: string): Promise<void> {
     const deleted = await inventory.deleteFinalSnapshots(tenantId);
     run.progress(`  stopped ${plural(told.size, 'task')}, and deleted ${plural(deleted, 'final snapshot')}`);
   } finally {
-    await api.call(routes.resumeTenant({ tenantId }));
+    await api.call('resumeTenant', { tenantId });
   }
 }

@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { metricsPhrase } from '../../../contracts/wire/member-metrics.ts';
 import { namesForgottenTask } from '../../../contracts/wire/released-texts.ts';
 import { CliError } from '../../system/errors.ts';
@@ -51,7 +50,7 @@ export async function gather(run: Run, deployed: Deployed): Promise<void> {
 async function lastLogLine({ api, tenants, evidence: { stoppedTask } }: Run): Promise<Evidence> {
   if (stoppedTask === undefined) return {};
   const query = { member: stoppedTask.member, order: 'newest', limit: '1000' } as const;
-  const { items } = await api.call(routes.getLogs({ tenantId: tenants.first, query }));
+  const { items } = await api.call('getLogs', { tenantId: tenants.first, query });
   const times = items.map(({ at }) => Date.parse(at));
   const [newest = 0, oldest = 0] = [times[0], times.at(-1)];
   if (newest === oldest) return {};

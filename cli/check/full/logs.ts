@@ -1,5 +1,4 @@
 import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-cloudwatch-logs';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import { CliError } from '../../system/errors.ts';
 import { clientOf } from '../aws/access.ts';
@@ -27,7 +26,7 @@ async function excerpt(title: string, read: () => Promise<readonly string[]>): P
 export async function memberLogs({ api, tenants }: Run, since: string): Promise<LogExcerpt[]> {
   const read = async (tenantId: string) => {
     const query = { since, order: 'newest', limit: '1000' } as const;
-    const { items } = await api.call(routes.getLogs({ tenantId, query }));
+    const { items } = await api.call('getLogs', { tenantId, query });
     return items
       .filter(({ level }, index) => index < shownLines || level !== 'info')
       .slice(0, 2 * shownLines)

@@ -1,6 +1,5 @@
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
-import { routes } from '../../../client/api/generated/routes.ts';
-import type { ApiRequest } from '../../../client/api/request.ts';
+import { type ApiRequest, requestFor } from '../../../client/api/request.ts';
 import { stageArnOf } from '../../../contracts/api/access/stage.ts';
 import { ambiguousArns } from '../../../lib/policies/api-roles.ts';
 import type { Api } from '../../deployment/api.ts';
@@ -25,10 +24,13 @@ export const oneTenantPolicy: CheckStep = {
     const credentials = await sessionFor(run, role, first);
     const api = run.apiWith(credentials);
     const wrong: string[] = [];
-    const readsOf = (tenantId: string) => [routes.getTenant({ tenantId }), routes.getTimeline({ tenantId })];
+    const readsOf = (tenantId: string) => [
+      requestFor('getTenant', { tenantId }),
+      requestFor('getTimeline', { tenantId }),
+    ];
     for (const request of readsOf(first))
       if (!(await mayRead(api, request))) wrong.push(`refused ${request.path}`);
-    for (const request of [...readsOf(restored), routes.listTenants()])
+    for (const request of [...readsOf(restored), requestFor('listTenants')])
       if (await mayRead(api, request)) wrong.push(`allowed ${request.path}`);
     const escapes: string[] = [];
     for (const request of encodedReadsOf(first, restored))
@@ -52,7 +54,7 @@ async function sessionFor({ aws, deployment }: Run, role: string, tenantId: stri
   const [, partition, , , account] = role.split(':');
   const { ApiId, ApiArn: api = `arn:${partition}:execute-api:${aws.region}:${account}:${ApiId}` } =
     deployment.outputs;
-  const tenant = `${stageArnOf(api)}/*${routes.getTenant({ tenantId }).path}`;
+  const tenant = `${stageArnOf(api)}/*${requestFor('getTenant', { tenantId }).path}`;
   const statement = { Effect: 'Allow', Action: 'execute-api:Invoke', Resource: [tenant, `${tenant}/*`] };
   const command = new AssumeRoleCommand({
     RoleArn: role,

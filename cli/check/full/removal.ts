@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { listed } from '../../../contracts/api/amounts.ts';
 import { CliError } from '../../system/errors.ts';
 import { type Run, until } from './run.ts';
@@ -15,7 +14,7 @@ const leftOf = async ({ inventory, tenants }: Run): Promise<string[]> => {
 };
 
 const isGone = (run: Run, tenantId: string): Promise<boolean> =>
-  run.api.call(routes.getTenant({ tenantId })).then(
+  run.api.call('getTenant', { tenantId }).then(
     () => false,
     (error) => {
       if (error instanceof CliError && error.code === 'not-found') return true;
@@ -30,7 +29,7 @@ export async function removeTenants(run: Run): Promise<string> {
   for (const tenantId of ids) {
     if (await isGone(run, tenantId)) continue;
     there.push(tenantId);
-    await run.api.call(routes.deleteTenant({ tenantId, query: { finalBackup: 'false' } }));
+    await run.api.call('deleteTenant', { tenantId, query: { finalBackup: 'false' } });
   }
   for (const tenantId of there)
     await until(run, `the deletion of "${tenantId}"`, 30, () => isGone(run, tenantId));

@@ -1,5 +1,4 @@
-import { routes } from '../../../client/api/generated/routes.ts';
-import type { Body } from '../../../client/api/request.ts';
+import { type Body, requestFor } from '../../../client/api/request.ts';
 import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import type { Position } from './data/ledger.ts';
@@ -14,7 +13,7 @@ export const restoreIntoAnother: CheckStep = {
     // This write is newer than the full snapshot, so the restore needs deltas.
     const before = run.workload.position(tenantId);
     await until(run, 'the latest write to be backed up', 15, async () => {
-      const { restorable } = await run.api.call(routes.listBackups({ tenantId }));
+      const { restorable } = await run.api.call('listBackups', { tenantId });
       return (restorable?.revision ?? 0) >= (before?.revision ?? 0);
     });
     return restore(run, { to: 'newest', into, dryRun: false }, before);
@@ -29,9 +28,9 @@ export const restoreKept: CheckStep = {
   async run(run) {
     const { first: tenantId } = run.tenants;
     const before = run.workload.position(tenantId);
-    await operate(run, routes.takeBackup({ tenantId, body: { keep: { name, seconds: 86_400 } } }));
+    await operate(run, requestFor('takeBackup', { tenantId, body: { keep: { name, seconds: 86_400 } } }));
     const result = await restore(run, { to: { backup: name }, dryRun: false }, before);
-    await run.api.call(routes.releaseBackup({ tenantId, backup: name }));
+    await run.api.call('releaseBackup', { tenantId, backup: name });
     return result;
   },
 };
@@ -43,7 +42,7 @@ async function restore(
   before: Position | undefined,
 ): Promise<string> {
   const { first: from } = run.tenants;
-  const { report } = await operate(run, routes.restoreTenant({ tenantId: from, body }));
+  const { report } = await operate(run, requestFor('restoreTenant', { tenantId: from, body }));
   if (!report) throw new CliError('The restore has ended without a report.');
   const { revision, keys } = report;
   await run.workload.expectRestored(run.world, { from, into: body.into ?? from, revision, before });

@@ -1,6 +1,6 @@
 import { allItems } from '../../../client/api/client.ts';
 import type { TenantDocument, TimelineEvent } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import type { Api } from '../../deployment/api.ts';
 import { CliError } from '../../system/errors.ts';
 import type { AwsCredentials, World } from '../../system/world.ts';
@@ -52,11 +52,11 @@ export interface StepResult extends Partial<Verified> {
 }
 
 export const tenantOf = (run: Pick<Run, 'api'>, tenantId: string): Promise<TenantDocument> =>
-  run.api.call(routes.getTenant({ tenantId }));
+  run.api.call('getTenant', { tenantId });
 
 /** Newest first. */
 export const timelineOf = (run: Pick<Run, 'api'>, tenantId: string): Promise<TimelineEvent[]> =>
-  allItems(run.api, routes.getTimeline({ tenantId }));
+  allItems(run.api, requestFor('getTimeline', { tenantId }));
 
 /**
  * Polls until `read` returns a value.

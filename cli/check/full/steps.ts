@@ -1,5 +1,5 @@
 import type { Operation } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { minorOf } from '../../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { plural } from '../../output/format.ts';
@@ -14,7 +14,7 @@ import { type CheckStep, isHealthy, type Run, tenantOf, until } from './run.ts';
 import { testAlert } from './test-alert.ts';
 
 const change = (run: Run, spec: object): Promise<Operation> =>
-  operate(run, routes.patchTenant({ tenantId: run.tenants.first, body: { spec, fast: true } }));
+  operate(run, requestFor('patchTenant', { tenantId: run.tenants.first, body: { spec, fast: true } }));
 
 /**
  * Two versions for the patch: the newest release with an earlier one of its minor. If there is none, the newest release
@@ -36,7 +36,7 @@ export function upgradePair(offered: readonly string[]): { from: string; to?: st
 }
 
 const versionsOf = async ({ api }: Run) => {
-  const { offered } = await api.call(routes.getVersions());
+  const { offered } = await api.call('getVersions');
   return upgradePair(
     offered.filter(({ runsAs, unsafe }) => runsAs === undefined && !unsafe).map(({ version }) => version),
   );
@@ -49,7 +49,7 @@ export const steps: readonly CheckStep[] = [
     async run(run) {
       const version = (await versionsOf(run))?.from;
       const spec = { members: 3, size: 'micro', clientRefreshSeconds: 0, ...(version && { version }) };
-      await operate(run, routes.putTenant({ tenantId: run.tenants.first, body: { spec } }));
+      await operate(run, requestFor('putTenant', { tenantId: run.tenants.first, body: { spec } }));
       Object.assign(run.evidence, { created: true });
       const { members, version: runs } = await tenantOf(run, run.tenants.first);
       return `${plural(members.length, 'member')} in ${plural(new Set(members.map(({ zone }) => zone)).size, 'zone')}, etcd ${runs}, a name of ${run.tenants.first.length} characters`;
@@ -121,7 +121,7 @@ export const steps: readonly CheckStep[] = [
     id: 'backup',
     title: 'Back up',
     async run(run) {
-      await operate(run, routes.takeBackup({ tenantId: run.tenants.first }));
+      await operate(run, requestFor('takeBackup', { tenantId: run.tenants.first }));
       Object.assign(run.evidence, { backedUp: true });
       return plural((await run.inventory.objects(run.tenants.first)).length, 'object');
     },
@@ -130,7 +130,7 @@ export const steps: readonly CheckStep[] = [
     id: 'drill',
     title: 'Verify the backup',
     async run(run) {
-      await operate(run, routes.proveBackup({ tenantId: run.tenants.first }));
+      await operate(run, requestFor('proveBackup', { tenantId: run.tenants.first }));
       return 'restored in a separate task; the data matches';
     },
   },

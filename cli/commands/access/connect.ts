@@ -2,7 +2,6 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Option } from 'commander';
 import type { TenantDocument } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import {
   type CredentialFiles,
   credentialFilesIn,
@@ -141,7 +140,7 @@ async function connect(context: CommandContext, options: ConnectOptions, tenantI
   // A caller who may only connect can use the formats that do not depend on the spec.
   const needsSpec =
     format.compactedBy ?? format.usesHttp ?? (options.recipe && recipes[options.recipe].usesHttp);
-  const tenant = await (needsSpec ? api.call(routes.getTenant({ tenantId })) : findTenant(api, tenantId));
+  const tenant = await (needsSpec ? api.call('getTenant', { tenantId }) : findTenant(api, tenantId));
   const known = { tenantId, spec: tenant?.spec };
   const connection = { ...present, ...(tenant && httpOf(tenant.spec)) };
   const warning = tenant && format.compactedBy && compactionWarning(options.format, tenant);

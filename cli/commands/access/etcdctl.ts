@@ -1,5 +1,4 @@
 import { Argument } from 'commander';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { cachedClient, currentConnection } from '../../credentials/client-files.ts';
 import { userName } from '../../credentials/user-name.ts';
 import { routeTo } from '../../deployment/cell-endpoint.ts';
@@ -44,7 +43,7 @@ export function defineEtcdctl(define: Define): void {
       const { world } = context;
       const [connection, tenant] = await Promise.all([
         currentConnection(api, tenantId),
-        api.call(routes.getTenant({ tenantId })),
+        api.call('getTenant', { tenantId }),
       ]);
       const route = await routeTo(world, connection, tenant);
       const note = route.isThroughEndpoint ? checkThroughEndpoint(args, tenantId) : undefined;

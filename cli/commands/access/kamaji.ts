@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { TenantDocument } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { SpecInput } from '../../../contracts/api/requests/spec-input.ts';
 import { requireValidTtl, writePrivate } from '../../credentials/client-files.ts';
 import type { Api } from '../../deployment/api.ts';
@@ -143,9 +142,11 @@ async function create(
   const { members, version, size, grpc } = options;
   const spec = { members, version, size, grpc, autoCompaction, clientCas: [ca.certificate] };
   await ca.save?.();
-  const { operation } = await api.call(
-    routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec } }),
-  );
+  const { operation } = await api.call('putTenant', {
+    tenantId,
+    query: { ifAbsent: 'true' },
+    body: { spec },
+  });
   context.progress(`Creating "${tenantId}"`);
   await follow(context, api, operation, options);
 }
@@ -179,7 +180,7 @@ async function adapt(
     await follow(context, api, { ...running, tenantId }, options);
   }
   const change = async (wanted: SpecInput) => {
-    const { operation } = await api.call(routes.patchTenant({ tenantId, body: { spec: wanted } }));
+    const { operation } = await api.call('patchTenant', { tenantId, body: { spec: wanted } });
     context.progress(`Changing "${tenantId}"`);
     await follow(context, api, operation, options);
   };

@@ -1,7 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Operation, TenantDocument } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import {
   type Connection,
   chosenEndpoints,
@@ -125,7 +124,7 @@ export function defineKubernetes(define: Define): void {
       });
       const written = { flags: join(out, 'kube-apiserver.flags'), kubeadm: join(out, 'kubeadm.yaml') };
       await writeText(written.flags, `${flags.join('\n')}\n`);
-      const { spec } = await api.call(routes.getTenant({ tenantId }));
+      const { spec } = await api.call('getTenant', { tenantId });
       await writeText(written.kubeadm, kubeadmConfiguration(flags, httpOf(spec).httpPort));
       const { user, notAfter } = issued;
       context.print({ tenants: kept, flags, user, notAfter, files, written }, () => {
@@ -179,9 +178,11 @@ async function begin(
   const found = await existing(api, tenantId);
   if (found === undefined) {
     const wanted = { ...spec, members, version, grpc, autoCompaction: { mode: 'off' } };
-    const { operation } = await api.call(
-      routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec: wanted } }),
-    );
+    const { operation } = await api.call('putTenant', {
+      tenantId,
+      query: { ifAbsent: 'true' },
+      body: { spec: wanted },
+    });
     return {
       kept: { tenantId, created: true, differences: [], applied: false },
       doing: 'Creating',
@@ -192,7 +193,7 @@ async function begin(
   const kept = { tenantId, created: false, differences: needed, applied: apply && needed.length > 0 };
   if (kept.applied) {
     const change = Object.fromEntries(needed.map(({ field, to }) => [field, to]));
-    const { operation } = await api.call(routes.patchTenant({ tenantId, body: { spec: change } }));
+    const { operation } = await api.call('patchTenant', { tenantId, body: { spec: change } });
     return { kept, doing: 'Changing', operation };
   }
   if (needed.length > 0) context.progress(differenceText(tenantId, needed));
@@ -204,7 +205,7 @@ async function begin(
 
 export async function existing(api: Api, tenantId: string): Promise<TenantDocument | undefined> {
   try {
-    return await api.call(routes.getTenant({ tenantId }));
+    return await api.call('getTenant', { tenantId });
   } catch (error) {
     if (error instanceof CliError && error.code === 'not-found') return undefined;
     throw error;
@@ -236,12 +237,10 @@ async function credentialsFor(
   const client = { user, ttlSeconds: ttl };
   if (events === undefined) return issueClient(world, api, main.tenantId, client, out);
   const issued = await issueClient(world, api, main.tenantId, { ...client, shareable: true }, out);
-  const { certificate, caBundle, notAfter } = await api.call(
-    routes.acceptCredentials({
-      tenantId: events.tenantId,
-      body: { issuedFor: main.tenantId, certificate: issued.certificate },
-    }),
-  );
+  const { certificate, caBundle, notAfter } = await api.call('acceptCredentials', {
+    tenantId: events.tenantId,
+    body: { issuedFor: main.tenantId, certificate: issued.certificate },
+  });
   return { ...issued, certificate, notAfter, caBundle: issued.caBundle + caBundle };
 }
 

@@ -1,5 +1,4 @@
 import type { TunnelAnswer } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { ports, withPort } from '../../../contracts/etcd/addresses.ts';
 import { currentConnection } from '../../credentials/client-files.ts';
 import type { Api } from '../../deployment/api.ts';
@@ -48,7 +47,7 @@ export function defineTunnel(define: Define): void {
 
 /** Asks the API for the tunnel's destination. The API records the tunnel in the timeline. */
 const ask = (api: Api, tenantId: string, body: Pick<TunnelOptions, 'via' | 'http'>): Promise<TunnelAnswer> =>
-  api.call(routes.openTunnel({ tenantId, body }));
+  api.call('openTunnel', { tenantId, body });
 
 /** Members of a local cloud are on this machine, so this process forwards to them itself. */
 async function forwardHere(

@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import { Option } from 'commander';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { allKeys, type Permissions, permissionsText } from '../../../contracts/spec/users.ts';
 import { hashFor, readPassword } from '../../credentials/password.ts';
 import {
@@ -39,7 +38,7 @@ export function defineUsers(define: Define): void {
           notes('For root and the users that were made in etcd itself: nanny etcdctl <tenant> -- user list'),
         ),
     async (context, _options, tenantId) => {
-      const found = await (await context.api()).call(routes.getUsers({ tenantId }));
+      const found = await (await context.api()).call('getUsers', { tenantId });
       if (found.auth === 'off') context.progress(offNote(tenantId));
       if (!found.isApplied)
         context.progress('etcd does not have the latest change yet. It gets it once it serves.');
@@ -83,7 +82,7 @@ export function defineUsers(define: Define): void {
         ),
     async (context, options, tenantId, user) => {
       const api = await context.api();
-      const { spec } = await api.call(routes.getTenant({ tenantId }));
+      const { spec } = await api.call('getTenant', { tenantId });
       const held = Object.hasOwn(spec.users, user) ? spec.users[user] : undefined;
       const chosen = chosenPermissions(options);
       const { passwordFile } = options;
@@ -130,7 +129,7 @@ async function change(
   users: Record<string, Permissions | null>,
 ): Promise<void> {
   const api = await context.api();
-  const { tenant, operation: begun } = await api.call(routes.changeUsers({ tenantId, body: { users } }));
+  const { tenant, operation: begun } = await api.call('changeUsers', { tenantId, body: { users } });
   const operation = begun.endedAt === undefined ? await follow(context, api, begun, options) : begun;
   if (tenant.spec.auth === 'off') context.progress(offNote(tenantId));
   context.print({ tenant, operation }, () => [`Tenant "${tenantId}": ${operation.message}.`]);

@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { wholeNumber } from '../../options/values.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
@@ -19,7 +18,7 @@ export function defineAcknowledge(define: Define): void {
         ),
     async (context, { loss: id, reason }, tenantId) => {
       const api = await context.api();
-      const answer = await api.call(routes.acknowledgeLosses({ tenantId, body: { id, reason } }));
+      const answer = await api.call('acknowledgeLosses', { tenantId, body: { id, reason } });
       context.print(answer, () =>
         answer.acknowledged.length === 0
           ? [

@@ -1,4 +1,4 @@
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { disruptiveActions } from '../../../client/text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { examples, notes } from '../../output/help-text.ts';
@@ -34,7 +34,7 @@ export function defineApprove(define: Define): void {
         context,
         options,
         tenantId,
-        routes.approveRecovery({ tenantId, ...(question !== undefined && { body: { question } }) }),
+        requestFor('approveRecovery', { tenantId, ...(question !== undefined && { body: { question } }) }),
         { doing: 'Recovering', done: (tenant) => `Tenant "${tenantId}" is ${tenant.phase}` },
       );
     },
@@ -49,7 +49,7 @@ async function confirmed(
 ): Promise<string | undefined> {
   if (context.json) return undefined;
   const api = await context.api();
-  const tenant = await api.call(routes.getTenant({ tenantId }));
+  const tenant = await api.call('getTenant', { tenantId });
   const question = tenant.question ?? tenant.offer;
   if (!question) return undefined;
   context.progress(`${tenant.question ? 'Question' : 'Offer'} ${question.id}: ${question.text}`);

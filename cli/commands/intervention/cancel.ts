@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { Api } from '../../deployment/api.ts';
 import { follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { examples, notes } from '../../output/help-text.ts';
@@ -24,7 +23,7 @@ export function defineCancel(define: Define): void {
       const api = await context.api();
       const operationId = named ?? (await onlyOperationId(api, tenantId));
       const body = options.reason === undefined ? {} : { reason: options.reason };
-      let changed = await api.call(routes.cancelOperation({ tenantId, operationId, body }));
+      let changed = await api.call('cancelOperation', { tenantId, operationId, body });
       const { kind, endedAt } = changed.operation;
       if (options.wait && endedAt === undefined) {
         context.progress(`Rolling back the ${kind} of "${tenantId}"`);
@@ -32,8 +31,8 @@ export function defineCancel(define: Define): void {
         await follow(context, api, changed.operation, options).catch((error: unknown) => {
           if (!(error instanceof CliError) || error.code !== 'operation-failed') throw error;
         });
-        const tenant = await api.call(routes.getTenant({ tenantId }));
-        changed = { tenant, operation: await api.call(routes.getOperation({ tenantId, operationId })) };
+        const tenant = await api.call('getTenant', { tenantId });
+        changed = { tenant, operation: await api.call('getOperation', { tenantId, operationId }) };
       }
       const { operation } = changed;
       context.print(changed, () => [
@@ -46,7 +45,7 @@ export function defineCancel(define: Define): void {
 }
 
 async function onlyOperationId(api: Api, tenantId: string): Promise<string> {
-  const tenant = await api.call(routes.getTenant({ tenantId }));
+  const tenant = await api.call('getTenant', { tenantId });
   const [first, ...others] = operationsOf(tenant);
   if (first === undefined) {
     const repair = tenant.remediation && ' (repairs cannot be cancelled; use nanny pause to stop automation)';

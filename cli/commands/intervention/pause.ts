@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { clockTime } from '../../output/format.ts';
 import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
@@ -15,7 +14,7 @@ export function definePause(define: Define): void {
     async (context, { reason }, tenantId) => {
       const api = await context.api();
       const body = reason === undefined ? {} : { reason };
-      const changed = await api.call(routes.pauseTenant({ tenantId, body }));
+      const changed = await api.call('pauseTenant', { tenantId, body });
       const until = changed.tenant.paused?.until;
       const end = until ? ` until ${clockTime(until, context.world.now())}, which is its team's limit` : '';
       context.print(changed, () => [

@@ -1,4 +1,4 @@
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
 import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
@@ -17,7 +17,7 @@ export function defineReplace(define: Define): void {
     async (context, options, tenantId, member = '') => {
       const { reason, fast } = options;
       const body = { ...(reason !== undefined && { reason }), ...(fast && { fast }) };
-      await submit(context, options, tenantId, routes.replaceMember({ tenantId, member, body }), {
+      await submit(context, options, tenantId, requestFor('replaceMember', { tenantId, member, body }), {
         doing: `Replacing ${member} of`,
         done: () => `Member ${member} of "${tenantId}" is replaced`,
       });

@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
 
@@ -9,7 +8,7 @@ export function defineResume(define: Define): void {
       command.description('resume automation after a pause').addHelpText('after', examples('resume acme')),
     async (context, _options, tenantId) => {
       const api = await context.api();
-      const changed = await api.call(routes.resumeTenant({ tenantId }));
+      const changed = await api.call('resumeTenant', { tenantId });
       context.print(changed, () => [`Automation of "${tenantId}" has resumed.`]);
     },
   );

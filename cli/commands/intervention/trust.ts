@@ -1,4 +1,4 @@
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import { CliError } from '../../system/errors.ts';
@@ -23,7 +23,7 @@ export function defineTrust(define: Define): void {
         const message = `This replaces every member whose data differs from that of ${member}. Add --yes to confirm.`;
         throw new CliError(message, { code: 'not-confirmed' });
       }
-      await submit(context, options, tenantId, routes.trustMember({ tenantId, member }), {
+      await submit(context, options, tenantId, requestFor('trustMember', { tenantId, member }), {
         doing: 'Repairing',
         done: (tenant) => `Tenant "${tenantId}" has the data of ${member}, and is ${tenant.phase}`,
       });

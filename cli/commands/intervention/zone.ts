@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
 import type { ZoneDocument } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { failuresText } from '../../../client/text/zones.ts';
 import {
   closedZoneText,
@@ -21,8 +20,7 @@ interface SwitchOptions extends CommonOptions {
   readonly yes?: boolean;
 }
 
-export const readZones = async (api: Api): Promise<ZoneDocument[]> =>
-  (await api.call(routes.listZones())).items;
+export const readZones = async (api: Api): Promise<ZoneDocument[]> => (await api.call('listZones')).items;
 
 const withSwitchOptions = (command: Command): Command =>
   command
@@ -85,9 +83,7 @@ async function switchZone(
   const isUnchanged = before.state === (verb === 'evacuate' ? 'evacuating' : 'open');
   if (!isUnchanged && !yes) await confirmSwitch(context, before, verb);
   // Without a change there was no confirmation, so nothing is sent: the state may have changed since it was read.
-  const after = isUnchanged
-    ? before
-    : await api.call(routes[`${verb}Zone`]({ zone: before.zone, body: { reason } }));
+  const after = isUnchanged ? before : await api.call(`${verb}Zone`, { zone: before.zone, body: { reason } });
   const state = verb === 'evacuate' ? 'being evacuated' : 'open';
   const other = zones.find((each) => each.state !== 'open' && each !== before);
   context.print(after, () => [

@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { routes } from '../../../client/api/generated/routes.ts';
-import type { Answer, RequestFor } from '../../../client/api/request.ts';
+import { type Answer, type RequestFor, requestFor } from '../../../client/api/request.ts';
 import { followRollout } from '../../fleet/follow.ts';
 import { previewLines, readPreview } from '../../fleet/preview.ts';
 import { type ExplainingParser, minutes, timeout } from '../../options/values.ts';
@@ -97,7 +96,7 @@ export function defineFleet(define: Define): void {
         .description('stop the rollout; patches in progress will finish')
         .option('--reason <text>', 'reason to show in the status')
         .addHelpText('after', examples('fleet stop --reason "investigating stage"')),
-    (context, { reason }) => post(context, routes.stopFleetPatch({ body: { reason } })),
+    (context, { reason }) => post(context, requestFor('stopFleetPatch', { body: { reason } })),
   );
   define<WaitOptions>(
     'resume',
@@ -105,7 +104,7 @@ export function defineFleet(define: Define): void {
       withWaitForRollout(command)
         .description('resume a stopped rollout')
         .addHelpText('after', examples('fleet resume', 'fleet resume --wait')),
-    (context, options) => post(context, routes.resumeFleetPatch(), options),
+    (context, options) => post(context, requestFor('resumeFleetPatch'), options),
   );
 }
 
@@ -121,12 +120,12 @@ async function patch(context: CommandContext, options: PatchOptions): Promise<vo
     return context.print(preview, () => previewLines(preview));
   }
   const body = { version, canary, bakeMinutes, fast, ignoreWindows };
-  await post(context, routes.patchFleet({ body }), options);
+  await post(context, requestFor('patchFleet', { body }), options);
 }
 
 async function showStatus(context: CommandContext, options: WaitOptions): Promise<void> {
   const api = await context.api();
-  const newest = await api.call(routes.getFleetPatch()).then(
+  const newest = await api.call('getFleetPatch').then(
     (answer) => answer.rollout,
     (error: unknown) => {
       if (error instanceof CliError && error.code === 'not-found') return null;
@@ -143,7 +142,7 @@ async function showStatus(context: CommandContext, options: WaitOptions): Promis
   };
   const [zones, queue] = await Promise.all([
     readZones(api).catch(skip('zones')),
-    api.call(routes.getQueue()).catch(skip('queue')),
+    api.call('getQueue').catch(skip('queue')),
   ]);
   const now = context.world.now();
   context.print({ rollout, zones, queue }, () => [

@@ -1,4 +1,4 @@
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { disruptiveActions } from '../../../client/text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { examples } from '../../output/help-text.ts';
@@ -14,7 +14,7 @@ export function defineHibernate(define: Define): void {
         .addHelpText('after', examples('hibernate acme --wait')),
     async (context, options, tenantId) => {
       await confirm(context, 'hibernate', `Hibernate "${tenantId}"?`, options);
-      await submit(context, options, tenantId, routes.hibernateTenant({ tenantId }), {
+      await submit(context, options, tenantId, requestFor('hibernateTenant', { tenantId }), {
         doing: 'Hibernating',
         done: ({ hibernated }) => `Tenant "${tenantId}" is hibernated at revision ${hibernated?.revision}`,
         effect: () => disruptiveActions.hibernate.effect,

@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { chooseVersion } from '../../../contracts/api/requests/choose-version.ts';
 import { readVersion } from '../../../contracts/api/values/spec-values.ts';
 import type { Api } from '../../deployment/api.ts';
@@ -42,10 +41,10 @@ export function defineUpgrade(define: Define): void {
 
 /** Resolves a minor to its newest available release, because the API treats any release of the minor as a match. */
 async function exactVersion(api: Api, tenantId: string, wanted: string | undefined): Promise<string> {
-  const current = async () => (await api.call(routes.getTenant({ tenantId }))).spec.version;
+  const current = async () => (await api.call('getTenant', { tenantId })).spec.version;
   const minor = wanted === undefined ? (await current()).replace(/\.\d+$/, '') : readVersion(wanted);
   if (!/^\d+\.\d+$/.test(minor)) return minor;
-  const versions = await api.call(routes.getVersions());
+  const versions = await api.call('getVersions');
   const offered = versions.offered.map(({ version }) => version);
   const choice = chooseVersion({ default: versions.default, offered }, minor);
   if (choice.ok) return choice.version;

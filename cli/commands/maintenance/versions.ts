@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { table } from '../../output/format.ts';
 import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
@@ -12,7 +11,7 @@ export function defineVersions(define: Define): void {
         .addHelpText('after', examples('versions')),
     async (context) => {
       const api = await context.api();
-      const versions = await api.call(routes.getVersions());
+      const versions = await api.call('getVersions');
       context.print(versions, () =>
         table(
           ['VERSION', 'STATE', 'NOTE'],

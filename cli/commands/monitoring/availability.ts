@@ -1,6 +1,5 @@
 import { allPages } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
-import type { Answer } from '../../../client/api/request.ts';
+import { type Answer, requestFor } from '../../../client/api/request.ts';
 import {
   fleetTotals,
   leastAvailableFirst,
@@ -53,16 +52,16 @@ export function defineAvailability(define: Define): void {
       const query = await periodOf(context, options);
       const api = await context.api();
       if (tenantId !== undefined) {
-        const report = await api.call(routes.getAvailability({ tenantId, query }));
+        const report = await api.call('getAvailability', { tenantId, query });
         return context.print(report, () => reportLines(report, context.world.now()));
       }
-      const pages = await allPages(api, routes.listAvailability({ query }));
+      const pages = await allPages(api, requestFor('listAvailability', { query }));
       const items = pages.flatMap((page) => page.items);
       const unreadable = pages.flatMap((page) => page.unreadable ?? []);
       for (const each of unreadable) context.progress(`"${each.tenantId}" is left out. ${each.problem}`);
       const deletedPages = await allPages(
         api,
-        routes.listAvailability({ query: { ...query, tenants: 'deleted' } }),
+        requestFor('listAvailability', { query: { ...query, tenants: 'deleted' } }),
       );
       const deleted = deletedPages.flatMap((page) => page.items);
       const all = [...items, ...deleted];

@@ -1,5 +1,4 @@
 import type { LogLine } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { formatLogFields } from '../../../client/text/log-fields.ts';
 import { oneLine } from '../../../contracts/api/plain-text.ts';
 import { parseSince } from '../../options/since.ts';
@@ -83,7 +82,7 @@ async function pageReader(
     };
     let cursor: string | undefined;
     do {
-      const page = await api.call(routes.getLogs({ tenantId, query: { ...query, cursor } }));
+      const page = await api.call('getLogs', { tenantId, query: { ...query, cursor } });
       yield page.items;
       cursor = page.cursor;
     } while (cursor !== undefined);

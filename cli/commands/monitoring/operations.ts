@@ -1,5 +1,5 @@
 import { allItems } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { type LimitOptions, limitOption } from '../../options/limit.ts';
 import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
@@ -15,11 +15,11 @@ export function defineOperations(define: Define): void {
     async (context, options, tenantId, operationId) => {
       const api = await context.api();
       if (operationId) {
-        const operation = await api.call(routes.getOperation({ tenantId, operationId }));
+        const operation = await api.call('getOperation', { tenantId, operationId });
         context.print(operation, () => operationLines([operation], context.world.now()));
         return;
       }
-      const items = await allItems(api, routes.listOperations({ tenantId }), options.limit);
+      const items = await allItems(api, requestFor('listOperations', { tenantId }), options.limit);
       context.print({ items }, () =>
         items.length === 0
           ? [`No operations on "${tenantId}" yet.`]

@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { plural } from '../../../contracts/api/amounts.ts';
 import { httpOf, ports } from '../../../contracts/etcd/addresses.ts';
 import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
@@ -23,7 +22,7 @@ export function defineTargets(define: Define): void {
           notes('Run it every minute. If it fails, the file stays as it was. See docs/guides/monitoring.md.'),
         ),
     async (context, { out }, tenantId) => {
-      const tenant = await (await context.api()).call(routes.getTenant({ tenantId }));
+      const tenant = await (await context.api()).call('getTenant', { tenantId });
       if (await isBehindEndpoint(context.world, tenant))
         context.progress(
           `Warning: ${onlyThroughEndpoint(tenantId)} Prometheus needs routes to these targets. ${endpointLimits}`,

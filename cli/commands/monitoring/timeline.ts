@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { allPages } from '../../../client/api/client.ts';
 import type { TimelineEvent } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import type { Api } from '../../deployment/api.ts';
 import { type LimitOptions, limitOption } from '../../options/limit.ts';
 import { parseSince } from '../../options/since.ts';
@@ -63,7 +63,7 @@ async function eventsSince(api: Api, tenantId: string, sinceMs: number, limit: n
   const isWanted = ({ at }: TimelineEvent) => Date.parse(at) >= sinceMs;
   const pages = await allPages(
     api,
-    routes.getTimeline({ tenantId }),
+    requestFor('getTimeline', { tenantId }),
     limit,
     ({ items }) => !items.every(isWanted),
   );

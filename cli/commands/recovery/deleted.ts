@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { Answer } from '../../../client/api/request.ts';
 import { type DeletedTenant, listDeleted, storageCost } from '../../deployment/list-deleted.ts';
 import { clockTime, describeBytes, table } from '../../output/format.ts';
@@ -25,7 +24,7 @@ export function defineDeleted(define: Define): void {
         throw new UsageError('--if-id needs the name of a tenant.');
       const api = await context.api();
       if (tenantId !== undefined) {
-        const history = await api.call(routes.listLives({ tenantId }));
+        const history = await api.call('listLives', { tenantId });
         return context.print(history, () => historyLines(tenantId, history.items, context.world.now()));
       }
       const { items, unreadable } = await listDeleted(api);

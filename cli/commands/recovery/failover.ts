@@ -1,7 +1,6 @@
 import pMap from 'p-map';
 import type { FailoverEstimate } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
-import type { Answer, RequestFor } from '../../../client/api/request.ts';
+import { type Answer, type RequestFor, requestFor } from '../../../client/api/request.ts';
 import { leaseEffects } from '../../../contracts/api/wording/leases.ts';
 import { userEffects } from '../../../contracts/api/wording/users.ts';
 import { type Labels, labelsText } from '../../../contracts/spec/labels.ts';
@@ -125,7 +124,7 @@ async function failover(
         acceptSuspect,
         ...(into !== undefined && { into }),
       };
-      const request = routes.restoreFromSource({ bucket, tenantId, body });
+      const request = requestFor('restoreFromSource', { bucket, tenantId, body });
       const result = await restoreOne(
         context,
         api,

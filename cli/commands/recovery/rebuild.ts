@@ -1,7 +1,7 @@
 import pMap from 'p-map';
 import { allPages } from '../../../client/api/client.ts';
 import type { RebuildReport } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import type { Api } from '../../deployment/api.ts';
 import { plural } from '../../output/format.ts';
 import { examples, notes } from '../../output/help-text.ts';
@@ -72,8 +72,8 @@ export function defineRebuild(define: Define): void {
 
 async function allNames(api: Api): Promise<string[]> {
   const [described, recorded] = await Promise.all([
-    allPages(api, routes.listDescribedTenants()),
-    allPages(api, routes.listTenants()),
+    allPages(api, requestFor('listDescribedTenants')),
+    allPages(api, requestFor('listTenants')),
   ]);
   const inTable = recorded.flatMap(({ items, unreadable = [] }) => [...items, ...unreadable]);
   return [
@@ -83,7 +83,7 @@ async function allNames(api: Api): Promise<string[]> {
 
 async function rebuildOne(api: Api, tenantId: string, dryRun: boolean): Promise<Result> {
   try {
-    return await api.call(routes.rebuildTenant({ tenantId, body: { dryRun } }));
+    return await api.call('rebuildTenant', { tenantId, body: { dryRun } });
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return { tenantId, state: 'error', differences: [], actions: [error.message] };

@@ -1,5 +1,4 @@
 import type { RestoreReport } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { Answer } from '../../../client/api/request.ts';
 import { describeDiscarded } from '../../../contracts/api/restore/discarded.ts';
 import {
@@ -70,9 +69,7 @@ export function defineRestore(define: Define): void {
           body: { to, dryRun, into, version, endLeases, acceptSuspect, maxLostRevisions },
         };
         return fromBackupsOf(api, tenantId, deletedId, (lifeId) =>
-          lifeId === undefined
-            ? restoreLiving(api, input)
-            : api.call(routes.restoreLife({ ...input, lifeId })),
+          lifeId === undefined ? restoreLiving(api, input) : api.call('restoreLife', { ...input, lifeId }),
         );
       };
       // With --yes there is a single request, so that the preview describes the restore that actually starts.

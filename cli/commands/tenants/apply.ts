@@ -1,4 +1,4 @@
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { mistakesIn, verdictsOn } from '../../apply/dry-run.ts';
 import { refuseMistakes } from '../../apply/mistakes.ts';
 import { checkMoved } from '../../apply/moved.ts';
@@ -112,7 +112,7 @@ export function defineApply(define: Define): void {
 }
 
 async function catalogOf(api: Api): Promise<{ default: string; offered: string[] }> {
-  const known = await api.call(routes.getVersions());
+  const known = await api.call('getVersions');
   return { default: known.default, offered: known.offered.map(({ version }) => version) };
 }
 
@@ -167,8 +167,8 @@ async function send(
   const request = { tenantId, body: { spec: requests[index] } };
   const changed = await api.call(
     action === 'create'
-      ? routes.putTenant({ ...request, query: { ifAbsent: 'true' } })
-      : routes.patchTenant(request),
+      ? requestFor('putTenant', { ...request, query: { ifAbsent: 'true' } })
+      : requestFor('patchTenant', request),
   );
   warnOfSoleMember(context, changed);
   return changed.operation;

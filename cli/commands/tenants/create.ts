@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { shortTime } from '../../../client/text/spans.ts';
 import type { SpecInput } from '../../../contracts/api/requests/spec-input.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
@@ -42,7 +41,7 @@ async function createOrChange(
   options: CreateOptions,
 ): Promise<{ changed: Changed; isChange: boolean }> {
   const api = await context.api();
-  const put = (query: { ifAbsent?: 'true' } = {}) => api.call(routes.putTenant({ tenantId, body, query }));
+  const put = (query: { ifAbsent?: 'true' } = {}) => api.call('putTenant', { tenantId, body, query });
   if (options.ifAbsent) return { changed: await put({ ifAbsent: 'true' }), isChange: false };
   const declared = Object.fromEntries(
     Object.entries(body.spec).filter(([, value]) => value !== undefined),
@@ -106,7 +105,7 @@ export function defineCreate(define: Define): void {
       if (options.wait) {
         context.progress(`${isChange ? 'Changing' : 'Creating'} "${tenantId}"`);
         const operation = await follow(context, api, changed.operation, options);
-        changed = { tenant: await api.call(routes.getTenant({ tenantId })), operation };
+        changed = { tenant: await api.call('getTenant', { tenantId }), operation };
       }
       const took = shortTime(context.world.now().getTime() - begin);
       context.print(changed, () =>

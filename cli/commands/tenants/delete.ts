@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.ts';
 import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
@@ -27,12 +26,10 @@ export function defineDelete(define: Define): void {
       }
       const api = await context.api();
       await warnOfShortening(context, api, tenantId, 'deletion');
-      let { operation } = await api.call(
-        routes.deleteTenant({
-          tenantId,
-          ...(options.finalBackup ? {} : { query: { finalBackup: 'false' } }),
-        }),
-      );
+      let { operation } = await api.call('deleteTenant', {
+        tenantId,
+        ...(options.finalBackup ? {} : { query: { finalBackup: 'false' } }),
+      });
       if (options.wait) {
         context.progress(`Deleting "${tenantId}"`);
         operation = await follow(context, api, operation, options);

@@ -1,6 +1,5 @@
 import { Option } from 'commander';
 import type { TenantDocument } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { exportHelp, printExport } from '../../apply/export.ts';
 import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
@@ -19,7 +18,7 @@ export function defineGet(define: Define): void {
         .addHelpText('after', examples('get acme', 'get acme --watch', 'get acme --json')),
     async (context, { watch, export: isExport }, tenantId) => {
       const api = await context.api();
-      const read = () => api.call(routes.getTenant({ tenantId }));
+      const read = () => api.call('getTenant', { tenantId });
       if (isExport) return printExport(context, [await read()]);
       let last = '';
       const show = (tenant: TenantDocument): void => {

@@ -1,5 +1,4 @@
 import { Argument } from 'commander';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { labelsOf } from '../../../contracts/api/team-labels.ts';
 import { parseLabelChanges } from '../../options/labels.ts';
 import { examples, notes } from '../../output/help-text.ts';
@@ -26,8 +25,8 @@ export function defineLabel(define: Define): void {
       const api = await context.api();
       const { team, spec } =
         words.length === 0
-          ? await api.call(routes.getTenant({ tenantId }))
-          : (await api.call(routes.patchTenant({ tenantId, body: { labelChanges } }))).tenant;
+          ? await api.call('getTenant', { tenantId })
+          : (await api.call('patchTenant', { tenantId, body: { labelChanges } })).tenant;
       const labels = labelsOf(team, spec.labels);
       const lines = Object.entries(labels).map((label) => label.join('='));
       context.print({ tenantId, labels }, () =>

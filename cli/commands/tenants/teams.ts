@@ -1,4 +1,3 @@
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { Answer } from '../../../client/api/request.ts';
 import {
   boundsText,
@@ -42,7 +41,7 @@ export function defineTeams(define: Define): void {
           options.output === 'name' ? [team.name] : [...detailLines(team), ...deleted],
         );
       }
-      const { items } = await api.call(routes.listTeams());
+      const { items } = await api.call('listTeams');
       const deleted = await deletedLines();
       context.print({ items }, () =>
         options.output === 'name' ? items.map((team) => team.name) : [...overviewLines(items), ...deleted],

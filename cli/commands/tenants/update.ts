@@ -1,5 +1,5 @@
 import type { TenantDocument } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { changedFields, type SpecInput } from '../../../contracts/api/requests/spec-input.ts';
 import type { Labels } from '../../../contracts/spec/labels.ts';
 import { sequentialRequests } from '../../apply/plan.ts';
@@ -115,7 +115,7 @@ async function send(
   const { labels, ...others } = spec;
   const change = labels && addsLabels(options.label) ? { spec: others, labelChanges: labels } : { spec };
   const body = { ...change, ...(options.fast && { fast: true }) };
-  const { status, body: answer } = await api.exchange(routes.patchTenant({ tenantId, body }));
+  const { status, body: answer } = await api.exchange(requestFor('patchTenant', { tenantId, body }));
   const { endedAt, message } = answer.operation;
   if (endedAt !== undefined)
     return { answer, line: `Tenant "${tenantId}": ${status === 200 ? 'nothing to change' : message}.` };
@@ -125,7 +125,7 @@ async function send(
   if (!options.wait && !isUpdate) return { answer, line: progressLine(answer.operation) };
   context.progress(`Changing "${tenantId}"`);
   const operation = await follow(context, api, answer.operation, options);
-  const tenant = await api.call(routes.getTenant({ tenantId }));
+  const tenant = await api.call('getTenant', { tenantId });
   const line = isUpdate
     ? `Tenant "${tenantId}": ${message}.`
     : `The ${operation.kind} of "${tenantId}" has succeeded.`;

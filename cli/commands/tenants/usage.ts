@@ -1,5 +1,5 @@
 import { allPages } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { monthlyCost as dollars } from '../../../client/text/teams.ts';
 import { pricesRegion } from '../../../contracts/api/cost/prices.ts';
 import { labelsText } from '../../../contracts/spec/labels.ts';
@@ -64,8 +64,8 @@ export function defineUsage(define: Define): void {
 
 async function readUsage(context: CommandContext, api: Api, month: string) {
   // In this order, a tenant that is deleted meanwhile is listed twice instead of not at all.
-  const existing = await allPages(api, routes.listUsage({ query: { month } }));
-  const deleted = await allPages(api, routes.listUsage({ query: { month, tenants: 'deleted' } }));
+  const existing = await allPages(api, requestFor('listUsage', { query: { month } }));
+  const deleted = await allPages(api, requestFor('listUsage', { query: { month, tenants: 'deleted' } }));
   for (const { tenantId, problem } of existing.flatMap((page) => page.unreadable ?? []))
     context.progress(`"${tenantId}" is left out. ${problem}`);
   const all = [...existing, ...deleted].flatMap(({ items }) => items);

@@ -1,5 +1,4 @@
 import type { UndoReport } from '../../../client/api/documents.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { Point, UndoPreview, UndoResult } from '../../../client/text/data/documents.ts';
 import { keysIn } from '../../../client/text/data/undo-texts.ts';
 import { UsageError } from '../../system/errors.ts';
@@ -66,7 +65,7 @@ export const undo = (
 
     const record = (state: UndoReport['state'], done: number) => {
       const body: UndoReport = { state, to: preview.to.revision, asOf: preview.asOf.revision, keys, done };
-      return context.api.call(routes.recordUndo({ tenantId, body }));
+      return context.api.call('recordUndo', { tenantId, body });
     };
     // Before the first write, so that no undo is missing from the timeline.
     await record('started', 0);

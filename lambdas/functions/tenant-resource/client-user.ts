@@ -3,7 +3,6 @@
 import { hash } from 'bcryptjs';
 import * as z from 'zod';
 import type { ApiClient } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { allKeys, permissionsSchema, rootUser } from '../../../contracts/spec/users.ts';
 import type { WantedCredentials } from './request.ts';
 
@@ -61,13 +60,13 @@ export async function keepPassword(
   tenantId: string,
   { user, password, isNew }: { readonly user: string; readonly password: string; readonly isNew: boolean },
 ): Promise<string | undefined> {
-  const { users } = await api.call(routes.getUsers({ tenantId }));
+  const { users } = await api.call('getUsers', { tenantId });
   const found = users.find(({ name }) => name === user);
   if (found?.passwordSalt && !isNew) return undefined;
   const passwordHash = await hash(password, cost);
   if (found !== undefined) {
     const change = { read: found.read, write: found.write, passwordHash };
-    await api.call(routes.changeUsers({ tenantId, body: { users: { [user]: change } } }));
+    await api.call('changeUsers', { tenantId, body: { users: { [user]: change } } });
   }
   return passwordHash;
 }

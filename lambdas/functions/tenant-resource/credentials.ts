@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { ApiClient } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { Body } from '../../../client/api/request.ts';
 import { type Connection, connectionSchema } from '../../../contracts/api/connection/connection.ts';
 import { clientUrl } from '../../../contracts/etcd/addresses.ts';
@@ -162,7 +161,7 @@ async function loginOf(
 /** Whether the certificate was revoked. Members then reject it, and clients that read the secret need a new one. */
 async function isRevoked({ tenantId, certificate }: Stored, api: ApiClient): Promise<boolean> {
   try {
-    const list = await api.call(routes.listCredentials({ tenantId }));
+    const list = await api.call('listCredentials', { tenantId });
     const own = new X509Certificate(certificate).serialNumber.toLowerCase();
     return listSchema.parse(list).certificates.some((one) => one.withdrawn && one.serialNumber === own);
   } catch (error) {
@@ -175,7 +174,7 @@ async function isRevoked({ tenantId, certificate }: Stored, api: ApiClient): Pro
 /** Undefined while there is no cluster. */
 async function connect(tenantId: string, api: ApiClient): Promise<Connection | undefined> {
   try {
-    return answerSchema.parse(await api.call(routes.getConnection({ tenantId })));
+    return answerSchema.parse(await api.call('getConnection', { tenantId }));
   } catch (error) {
     if (error instanceof ApiRefusal && error.code === 'still-creating') return undefined;
     throw error;
@@ -184,7 +183,7 @@ async function connect(tenantId: string, api: ApiClient): Promise<Connection | u
 
 async function issue(tenantId: string, body: Body<'CredentialsRequest'>, api: ApiClient) {
   try {
-    return issuedSchema.parse(await api.call(routes.issueCredentials({ tenantId, body })));
+    return issuedSchema.parse(await api.call('issueCredentials', { tenantId, body }));
   } catch (error) {
     // The CA is being rotated or has not been created yet. Both take minutes.
     const soon =

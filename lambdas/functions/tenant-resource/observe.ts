@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ApiClient } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { departureSchema } from '../../../contracts/api/migration/departure.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
 import { tenantDocumentSchema } from '../../api-kit/tenant-document.ts';
@@ -45,7 +45,7 @@ const operationsSchema = z.object({
 /** Reads the tenant and, if the plan needs them, its operations. */
 export async function observe(ask: Ask, progress: Progress, api: ApiClient): Promise<Observed> {
   const tenantId = ask.kind === 'delete' ? ask.physicalId : ask.wanted.tenantId;
-  const found = await api.call(routes.getTenant({ tenantId })).catch((error: unknown) => {
+  const found = await api.call('getTenant', { tenantId }).catch((error: unknown) => {
     if (error instanceof ApiRefusal && error.code === 'not-found') return error;
     throw error;
   });
@@ -54,7 +54,7 @@ export async function observe(ask: Ask, progress: Progress, api: ApiClient): Pro
   const needsCreator = isNew(ask) && !progress.created;
   const needsOperation = progress.operationId !== undefined && awaitedOperation(tenant, progress) === null;
   if (!needsCreator && !needsOperation) return { tenant };
-  const listed = await lookUp(api, routes.listOperations({ tenantId, query: { limit: '100' } }));
+  const listed = await lookUp(api, requestFor('listOperations', { tenantId, query: { limit: '100' } }));
   const { items: operations } = operationsSchema.parse(listed ?? { items: [] });
   const tracked = operations.find(({ operationId }) => operationId === progress.operationId);
   // The newest come first: if a deleted tenant of this name is listed too, its creation is further down.

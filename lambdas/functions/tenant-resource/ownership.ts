@@ -2,7 +2,6 @@
 // deletes the old one, or deletes the new one in a rollback. Neither deletion may delete the tenant.
 
 import type { ApiClient } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import type { CustomResourceEvent } from '../../model/custom-resource.ts';
 import { type Ask, isNew, type Observed, type Progress } from './plan.ts';
 
@@ -47,7 +46,7 @@ export async function claim(
   if (known?.retained === retained) return;
   const adopted = known?.adopted ?? (isNew(ask) && !progress.created);
   const add = { resource: resourceOf(event), role: roleName, adopted, retained };
-  await api.call(routes.patchStackResources({ tenantId, query: { ifId: tenant.id }, body: { add } }));
+  await api.call('patchStackResources', { tenantId, query: { ifId: tenant.id }, body: { add } });
 }
 
 /** Records that this resource no longer manages the tenant. */
@@ -59,5 +58,5 @@ export async function releaseTenant(
 ): Promise<void> {
   if (entryOf(event, tenant) === undefined) return;
   const body = { remove: resourceOf(event) };
-  await api.call(routes.patchStackResources({ tenantId, query: { ifId: tenant.id }, body }));
+  await api.call('patchStackResources', { tenantId, query: { ifId: tenant.id }, body });
 }

@@ -1,5 +1,5 @@
 import type { ApiClient } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { TransientError } from '../../../contracts/lib/errors.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
 import type { Ask, Progress } from './plan.ts';
@@ -23,7 +23,7 @@ export async function put(ask: Ask, before: Progress, api: ApiClient): Promise<P
   const { answer: __, ...progress } = before;
   try {
     const { status, body } = await api.exchange(
-      routes.putTenant({
+      requestFor('putTenant', {
         tenantId,
         query: sameTenant(progress),
         body: { spec: progress.split ? others : spec },
@@ -49,7 +49,7 @@ export async function remove(ask: Ask, before: Progress, api: ApiClient): Promis
   const { answer: _, ...progress } = before;
   try {
     const query = { finalBackup: `${ask.wanted.finalBackup}` as const, ...sameTenant(progress) };
-    const { operation } = await api.call(routes.deleteTenant({ tenantId, query }));
+    const { operation } = await api.call('deleteTenant', { tenantId, query });
     return { ...progress, answer: 'accepted', operationId: operation.operationId };
   } catch (error) {
     if (!(error instanceof ApiRefusal)) throw error;
@@ -63,6 +63,6 @@ export async function unprotect(ask: Ask, before: Progress, api: ApiClient): Pro
   const tenantId = ask.kind === 'delete' ? ask.physicalId : ask.wanted.tenantId;
   const { answer: _, ...progress } = before;
   const body = { spec: { deletionProtection: false } };
-  await api.call(routes.patchTenant({ tenantId, query: sameTenant(progress), body }));
+  await api.call('patchTenant', { tenantId, query: sameTenant(progress), body });
   return progress;
 }

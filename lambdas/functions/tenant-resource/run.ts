@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
@@ -254,7 +254,7 @@ export async function renew(
 ): Promise<void> {
   const { TenantId: tenantId } = wanted;
   try {
-    const found = await lookUp(deps.api, routes.getTenant({ tenantId }));
+    const found = await lookUp(deps.api, requestFor('getTenant', { tenantId }));
     const tenant = found === undefined ? undefined : foundSchema.extend({ spec: accessSchema }).parse(found);
     const stored = await storedIn(deps.vault, wanted.SecretArn);
     const whose = tenant && (await whoseIs(tenantId, tenant, stored, deps));

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ApiClient } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { operationSchema } from '../../model/operation.ts';
 import type { Stored } from './credentials.ts';
 import { lookUp } from './look-up.ts';
@@ -31,7 +31,7 @@ function whoseBySecret(tenantId: string, found: Found, stored: Stored | undefine
 
 /** The caller that requested the tenant's creation, while that operation is still stored. */
 async function creatorOf(tenantId: string, api: ApiClient): Promise<string | undefined> {
-  const listed = await lookUp(api, routes.listOperations({ tenantId, query: { limit: '100' } }));
+  const listed = await lookUp(api, requestFor('listOperations', { tenantId, query: { limit: '100' } }));
   return operationsSchema.parse(listed ?? { items: [] }).items.find(({ kind }) => kind === 'create')
     ?.requestedBy;
 }

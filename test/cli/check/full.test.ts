@@ -6,21 +6,20 @@ import type { Inventory } from '../../../cli/check/full/inventory.ts';
 import type { CheckStep, Run } from '../../../cli/check/full/run.ts';
 import type { Api } from '../../../cli/deployment/api.ts';
 import { CliError } from '../../../cli/system/errors.ts';
+import { createClient } from '../../../client/api/client.ts';
 
 /** A fake deployment that knows only which tenants exist, and what AWS still has of them. */
 function createRun(changed: Partial<Inventory> = {}) {
   const there = new Set<string>();
   const asked: string[] = [];
   let now = Date.parse('2026-12-19T18:00:00Z');
-  const api = {
-    async call({ method, path }: { method: string; path: string }) {
-      const id = path.split('/').at(-1)!;
-      asked.push(`${method} ${id}`);
-      if (method === 'DELETE') there.delete(id);
-      else if (!there.has(id)) throw new CliError('There is no such tenant.', { code: 'not-found' });
-      return {};
-    },
-  } as unknown as Api;
+  const api = createClient(async ({ method, path }) => {
+    const id = path.split('/').at(-1)!;
+    asked.push(`${method} ${id}`);
+    if (method === 'DELETE') there.delete(id);
+    else if (!there.has(id)) throw new CliError('There is no such tenant.', { code: 'not-found' });
+    return { status: 200, body: {} };
+  }) as Api;
   const none = async () => [];
   const inventory = {
     tasks: none,

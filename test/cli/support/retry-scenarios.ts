@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { keyFor } from '../../../cli/credentials/client-files.ts';
 import type { Api } from '../../../cli/deployment/api.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
 import { tombstoneOf } from '../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { createSource } from '../../fakes/source-bucket.ts';
@@ -225,61 +224,60 @@ export const commandLines: Readonly<Record<string, Prepare | undefined>> = {
  * migrate-brief runs the whole migration with lost answers.
  */
 export const requestSequences: Readonly<Record<string, (api: Api, stage: Stage) => Promise<unknown>>> = {
-  check: (api) => api.call(routes.getFleet()),
+  check: (api) => api.call('getFleet'),
 
   async 'list and restore as a team'(api) {
-    await api.call(routes.listTeamTenants({ team: 'a' }));
-    await api.call(routes.dryRunForTeam({ team: 'a', body: { changes: [] } }));
-    await api.call(routes.listTeamAvailability({ team: 'a' }));
-    await api.call(routes.listTeamDeletedTenants({ team: 'a' }));
-    await api.call(routes.listTeamUsage({ team: 'a', query: { month: '2026-01' } }));
-    return api.call(
-      routes.restoreTeamTenant({ team: 'a', tenantId: 'acme', body: { to: 'newest', into: 'acme-2' } }),
-    );
+    await api.call('listTeamTenants', { team: 'a' });
+    await api.call('dryRunForTeam', { team: 'a', body: { changes: [] } });
+    await api.call('listTeamAvailability', { team: 'a' });
+    await api.call('listTeamDeletedTenants', { team: 'a' });
+    await api.call('listTeamUsage', { team: 'a', query: { month: '2026-01' } });
+    return api.call('restoreTeamTenant', {
+      team: 'a',
+      tenantId: 'acme',
+      body: { to: 'newest', into: 'acme-2' },
+    });
   },
 
   'clone into a team': (api) =>
-    api.call(routes.cloneIntoTeam({ tenantId: 'acme', body: { to: 'newest', into: 'acme-2' } })),
+    api.call('cloneIntoTeam', { tenantId: 'acme', body: { to: 'newest', into: 'acme-2' } }),
 
   'restore a deleted tenant as a team': (api) =>
-    api.call(
-      routes.restoreTeamLife({
-        team: 'a',
-        tenantId: 'acme',
-        lifeId: firstId,
-        body: { to: 'newest', into: 'acme-2' },
-      }),
-    ),
+    api.call('restoreTeamLife', {
+      team: 'a',
+      tenantId: 'acme',
+      lifeId: firstId,
+      body: { to: 'newest', into: 'acme-2' },
+    }),
 
-  update: (api) => api.call(routes.patchSettings({ tenantId: 'acme', body: { spec: { members: 5 } } })),
+  update: (api) => api.call('patchSettings', { tenantId: 'acme', body: { spec: { members: 5 } } }),
 
   'record a stack': (api) => {
     const add = { resource: 'stack/Tenant', role: 'function', adopted: false, retained: false };
-    return api.call(routes.patchStackResources({ tenantId: 'acme', body: { add } }));
+    return api.call('patchStackResources', { tenantId: 'acme', body: { add } });
   },
 
   undo: (api) =>
-    api.call(
-      routes.recordUndo({ tenantId: 'acme', body: { state: 'started', to: 2, asOf: 3, keys: 1, done: 0 } }),
-    ),
+    api.call('recordUndo', {
+      tenantId: 'acme',
+      body: { state: 'started', to: 2, asOf: 3, keys: 1, done: 0 },
+    }),
 
   async 'migrate --from-tenant'(api, { world: { api: plane } }) {
     await plane.write('acme', ({ operation: _, ...tenant }) => tenant);
-    const { id, generation } = await api.call(routes.getTenant({ tenantId: 'acme' }));
-    const { ca } = await api.call(routes.exportCa({ tenantId: 'acme' }));
+    const { id, generation } = await api.call('getTenant', { tenantId: 'acme' });
+    const { ca } = await api.call('exportCa', { tenantId: 'acme' });
     const oldTenant = { ...to, tenantId: 'acme', id, generation };
-    await api.call(routes.putArrival({ tenantId: 'next', body: { ca, oldTenant, migrateFrom } }));
-    await api.call(routes.returnCertificates({ tenantId: 'acme', body: { ca } }));
-    const held = await api.call(
-      routes.putDeparture({ tenantId: 'acme', body: { state: 'held', id, to, fence } }),
-    );
-    await api.call(routes.issueForMove({ tenantId: 'acme', body: { csr: keyFor('root').csr } }));
+    await api.call('putArrival', { tenantId: 'next', body: { ca, oldTenant, migrateFrom } });
+    await api.call('returnCertificates', { tenantId: 'acme', body: { ca } });
+    const held = await api.call('putDeparture', { tenantId: 'acme', body: { state: 'held', id, to, fence } });
+    await api.call('issueForMove', { tenantId: 'acme', body: { csr: keyFor('root').csr } });
     return held;
   },
 
   async migrate(api, { world: { api: plane } }) {
     const tenantId = 'moved';
-    await api.call(routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { migrateFrom } }));
+    await api.call('putTenant', { tenantId, query: { ifAbsent: 'true' }, body: { migrateFrom } });
     const { incarnation, status, operation } = (await plane.store.get(tenantId))!;
     const { members } = await plane.finishCreation(tenantId);
     const joined = Object.values(members).map(({ etcdId: _, seen: _seen, ...rest }) => [
@@ -290,13 +288,13 @@ export const requestSequences: Readonly<Record<string, (api: Api, stage: Stage) 
       ...tenant,
       ...{ incarnation, status, operation, members: Object.fromEntries(joined) },
     }));
-    await api.call(routes.prepareMigration({ tenantId }));
+    await api.call('prepareMigration', { tenantId });
 
     const begin = (kind: 'rehearsal' | 'cutover') =>
-      api.call(routes.beginMigrationAttempt({ tenantId, body: { kind, limitSeconds: 300 } }));
+      api.call('beginMigrationAttempt', { tenantId, body: { kind, limitSeconds: 300 } });
     await begin('rehearsal');
     const cancelled = { reason: 'a test', fenceIsLifted: true };
-    await api.call(routes.cancelMigrationAttempt({ tenantId, attempt: '1', body: cancelled }));
+    await api.call('cancelMigrationAttempt', { tenantId, attempt: '1', body: cancelled });
 
     const { tenant, upload } = await begin('cutover');
     const attempt = String(tenant.migration!.attempt!.number);
@@ -304,13 +302,13 @@ export const requestSequences: Readonly<Record<string, (api: Api, stage: Stage) 
       objectsOf: () => ({ list: async () => [{ key: upload.key, bytes: 1_000 }] }),
     });
     const copy = { sha256: 'f'.repeat(64), bytes: 1_000, graceSeconds: 60, expected: fingerprint };
-    await api.call(routes.restoreMigrationCopy({ tenantId, attempt, body: copy }));
+    await api.call('restoreMigrationCopy', { tenantId, attempt, body: copy });
     await plane.write(tenantId, ({ migration, ...rest }) => ({
       ...rest,
       ...backedUp(rest.createdAt),
       migration: { ...migration!, attempt: { ...migration!.attempt!, state: 'verified' } },
     }));
-    await api.call(routes.commitMigration({ tenantId, attempt }));
-    return api.call(routes.finishMigration({ tenantId, body: { source: 'unchanged' } }));
+    await api.call('commitMigration', { tenantId, attempt });
+    return api.call('finishMigration', { tenantId, body: { source: 'unchanged' } });
   },
 };

@@ -3,9 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { allItems } from '../../../client/api/client.ts';
-import { routes } from '../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../client/api/request.ts';
 import { signedApiClient } from '../../../lambdas/adapters/tenant-api-client.ts';
-import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 
 /** A client of a server that answers each request with `respond`. */
 async function clientOf(respond: (request: IncomingMessage) => readonly [status: number, body: unknown]) {
@@ -30,19 +29,9 @@ async function clientOf(respond: (request: IncomingMessage) => readonly [status:
   return { api, received };
 }
 
-test('the client has every route that the API serves, and no other', () => {
-  expect(
-    Object.entries(routes)
-      .map(([name, { method, path }]) => `${name} ${method} ${path}`)
-      .sort(),
-  ).toEqual(
-    endpoints.map(({ operationId, method, path }) => `${operationId} ${method.toUpperCase()} ${path}`).sort(),
-  );
-});
-
 test('a request is signed, has its parameters escaped, and omits what is undefined', async () => {
   const { api, received } = await clientOf(() => [202, { done: true }]);
-  const request = routes.putTenant({
+  const request = requestFor('putTenant', {
     tenantId: 'a/b?c',
     query: { ifAbsent: undefined, ifId: 'x&y' },
     body: { spec: { members: 3 }, fast: undefined },
@@ -70,7 +59,7 @@ test.each([
     const end = from + Number(query.get('limit'));
     return [200, { items: all.slice(from, end), cursor: all[end] }];
   });
-  expect(await allItems(api, routes.listDescribedTenants(), limit)).toEqual(all.slice(0, count));
+  expect(await allItems(api, requestFor('listDescribedTenants'), limit)).toEqual(all.slice(0, count));
   expect(received.map(({ line }) => line.split('?')[1])).toEqual(queries);
 });
 
@@ -83,7 +72,7 @@ describe("the construct's client", () => {
     [503, { code: 'unavailable', detail: 'Try again.' }, { retryable: true }],
   ])('reports the status %i with %j as %j, without retrying', async (status, body, error) => {
     const { api, received } = await clientOf(() => [status, body]);
-    await expect(api.call(routes.getTenant({ tenantId: 'acme' }))).rejects.toMatchObject(error);
+    await expect(api.call('getTenant', { tenantId: 'acme' })).rejects.toMatchObject(error);
     expect(received).toHaveLength(1);
   });
 
@@ -92,6 +81,6 @@ describe("the construct's client", () => {
       socket.destroy();
       return [200, {}];
     });
-    await expect(api.call(routes.getVersions())).rejects.toMatchObject({ retryable: true });
+    await expect(api.call('getVersions')).rejects.toMatchObject({ retryable: true });
   });
 });

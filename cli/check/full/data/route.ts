@@ -1,4 +1,3 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
 import { currentConnection } from '../../../credentials/client-files.ts';
 import type { Api } from '../../../deployment/api.ts';
 import { isLoopback } from '../../../deployment/target.ts';
@@ -29,7 +28,7 @@ export async function directRoute(world: World, api: Api, tenantId: string): Pro
 
 /** The route of `nanny tunnel`. */
 export async function tunnelRoute(world: World, api: Api, tenantId: string, via: string): Promise<Route> {
-  const { dnsName, port } = await api.call(routes.openTunnel({ tenantId, body: { via } }));
+  const { dnsName, port } = await api.call('openTunnel', { tenantId, body: { via } });
   const { url, region } = api.target;
   if (!isLoopback(new URL(url).hostname)) return new TunnelSession({ via, region, dnsName, port }, world.env);
   const forwarding = await world.startForwarding({

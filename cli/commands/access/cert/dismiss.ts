@@ -1,4 +1,3 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
 import { examples, notes } from '../../../output/help-text.ts';
 import { UsageError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
@@ -28,7 +27,7 @@ export function defineCertDismiss(define: Define): void {
         );
       const api = await context.api();
       const body = user === undefined ? { id: id?.toLowerCase() } : { user };
-      const answer = await api.call(routes.dismissCredentials({ tenantId, body }));
+      const answer = await api.call('dismissCredentials', { tenantId, body });
       context.print(answer, () => [
         `Tenant "${tenantId}" no longer warns of the expiry of ${answer.dismissed.join(', ')}.`,
       ]);

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { routes } from '../../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../../client/api/request.ts';
 import { forgetClients } from '../../../credentials/client-files.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
 import { examples, notes } from '../../../output/help-text.ts';
@@ -44,7 +44,7 @@ export function defineCertRevoke(define: Define): void {
       const what =
         user === undefined ? `certificate ${certificate} and its key` : `all certificates of user "${user}"`;
       await confirm(context, 'revoke', `Revoke ${what} for "${tenantId}"?`, options);
-      await submit(context, options, tenantId, routes.withdrawCredentials({ tenantId, body }), {
+      await submit(context, options, tenantId, requestFor('withdrawCredentials', { tenantId, body }), {
         doing: 'Revoking client certificates of',
         done: (_tenant, { certificates }) =>
           `Tenant "${tenantId}" rejects ${user === undefined ? 'the revoked certificate' : `the revoked certificates of user "${user}"`} (${certificates.map(({ serialNumber }) => serialNumber).join(', ')})`,

@@ -1,5 +1,5 @@
 import type { TenantDocument } from '../../../../client/api/documents.ts';
-import { routes } from '../../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../../client/api/request.ts';
 import { disruptiveActions } from '../../../../client/text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
 import { examples, notes } from '../../../output/help-text.ts';
@@ -43,11 +43,17 @@ export function defineCertRotateCa(define: Define): void {
       if (finish) await confirm(context, 'finish-rotation', `Remove the old CA of "${tenantId}"?`, options);
       const body = { retireOldNow, ...(finish && { finish }), ...(reason !== undefined && { reason }) };
       if (retireOldNow) await confirm(context, 'retire-ca', `Retire the CA of "${tenantId}" now?`, options);
-      return submit(context, options, tenantId, routes.rotateCertificateAuthority({ tenantId, body }), {
-        doing: 'Rotating the certificate authority of',
-        ...(retireOldNow && { effect: () => disruptiveActions['retire-ca'].effect }),
-        done: ({ certificateAuthority }) => describeRotation(tenantId, certificateAuthority?.rotation),
-      });
+      return submit(
+        context,
+        options,
+        tenantId,
+        requestFor('rotateCertificateAuthority', { tenantId, body }),
+        {
+          doing: 'Rotating the certificate authority of',
+          ...(retireOldNow && { effect: () => disruptiveActions['retire-ca'].effect }),
+          done: ({ certificateAuthority }) => describeRotation(tenantId, certificateAuthority?.rotation),
+        },
+      );
     },
   );
 }

@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { routes } from '../../../../client/api/generated/routes.ts';
 import { issueClient, writeClient } from '../../../credentials/client-files.ts';
 import { withEtcdUser } from '../../../credentials/client-user.ts';
 import { passwordFileIn } from '../../../credentials/password.ts';
@@ -92,7 +91,7 @@ export async function issue(context: CommandContext, options: IssueOptions, tena
 
 export async function list(context: CommandContext, tenantId: string): Promise<void> {
   const api = await context.api();
-  const found = await api.call(routes.listCredentials({ tenantId }));
+  const found = await api.call('listCredentials', { tenantId });
   const { certificates, total } = found;
   const now = context.world.now();
   if (found.unlistedUntil !== undefined) {

@@ -1,4 +1,4 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../../client/api/request.ts';
 import { type KeepOptions, keepRequest, withKeeping } from '../../../options/keep.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
 import { examples } from '../../../output/help-text.ts';
@@ -32,7 +32,7 @@ export function defineBackupCreate(define: Define): void {
 }
 
 const backupRequest = (tenantId: string, options: KeepOptions, now: Date) =>
-  routes.takeBackup({
+  requestFor('takeBackup', {
     tenantId,
     ...((options.name ?? options.keep) !== undefined && { body: { keep: keepRequest(options, now) } }),
   });

@@ -1,4 +1,4 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../../client/api/request.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { type KeepOptions, keepRequest, withKeeping } from '../../../options/keep.ts';
 import { clockTime } from '../../../output/format.ts';
@@ -28,8 +28,8 @@ export function defineBackupKeep(define: Define): void {
       const lifeId = deletedIdOf(options, tenantId);
       const answer = await (await context.api()).call(
         lifeId === undefined
-          ? routes.keepBackup({ tenantId, backup, body })
-          : routes.keepBackupOfLife({ tenantId, lifeId, backup, body }),
+          ? requestFor('keepBackup', { tenantId, backup, body })
+          : requestFor('keepBackupOfLife', { tenantId, lifeId, backup, body }),
       );
       const { backupId, kept } = answer.backup;
       context.print(answer, () => [

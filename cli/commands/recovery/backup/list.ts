@@ -1,5 +1,4 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
-import type { Answer } from '../../../../client/api/request.ts';
+import { type Answer, requestFor } from '../../../../client/api/request.ts';
 import { describeGap } from '../../../../client/text/gaps.ts';
 import { relativeTime } from '../../../../client/text/spans.ts';
 import type { Backup } from '../../../../contracts/api/backups/backup.ts';
@@ -24,8 +23,8 @@ export function defineBackupList(define: Define): void {
       const lifeId = deletedIdOf(options, tenantId);
       const list = await api.call(
         lifeId === undefined
-          ? routes.listBackups({ tenantId })
-          : routes.listBackupsOfLife({ tenantId, lifeId }),
+          ? requestFor('listBackups', { tenantId })
+          : requestFor('listBackupsOfLife', { tenantId, lifeId }),
       );
       context.print(list, () => backupLines(tenantId, list, context.world.now()));
     },

@@ -1,4 +1,4 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../../client/api/request.ts';
 import { disruptiveActions } from '../../../../client/text/disruptive.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { expiryText } from '../../../options/keep.ts';
@@ -25,8 +25,8 @@ export function defineBackupRelease(define: Define): void {
         });
       const answer = await (await context.api()).call(
         lifeId === undefined
-          ? routes.releaseBackup({ tenantId, backup })
-          : routes.releaseBackupOfLife({ tenantId, lifeId, backup }),
+          ? requestFor('releaseBackup', { tenantId, backup })
+          : requestFor('releaseBackupOfLife', { tenantId, lifeId, backup }),
       );
       context.print(answer, () => [
         `Snapshot ${answer.backup.backupId} is released. Expires: ${expiryText(answer.backup, context.world.now())}`,

@@ -1,4 +1,4 @@
-import { routes } from '../../../../client/api/generated/routes.ts';
+import { requestFor } from '../../../../client/api/request.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
 import { examples } from '../../../output/help-text.ts';
 import type { Define } from '../../../terminal/define.ts';
@@ -18,7 +18,10 @@ export function defineBackupVerify(define: Define): void {
         context,
         options,
         tenantId,
-        routes.proveBackup({ tenantId, ...(options.acceptCluster && { query: { accept: 'cluster' } }) }),
+        requestFor('proveBackup', {
+          tenantId,
+          ...(options.acceptCluster && { query: { accept: 'cluster' } }),
+        }),
         {
           doing: 'Verifying the newest backup of',
           done: () => `The newest backup of "${tenantId}" is verified`,

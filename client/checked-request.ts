@@ -15,7 +15,7 @@ export function shapeOf(name: string): Shape {
  * written. The API refuses unknown fields inside `query` and `body` itself, and may know more of them than this client.
  * @throws TypeError
  */
-export function requestFor(name: string, input: unknown = {}): ApiRequest {
+export function checkedRequest(name: string, input: unknown = {}): ApiRequest {
   const shape = shapeOf(name);
   const parameters = [...shape.path.matchAll(/\{(\w+)\}/g)].map(([, parameter]) => parameter!);
   if (!hasFields(input))
