@@ -241,7 +241,7 @@ const headers = {
 type JsonSchema = Record<string, unknown>;
 const reference = (id: string) => `#/components/schemas/${id}`;
 
-function components(schemas: Record<string, z.ZodType>, io: 'input' | 'output'): Record<string, JsonSchema> {
+function components(schemas: Named, io: 'input' | 'output'): Record<string, JsonSchema> {
   const registry = z.registry<{ id: string }>();
   for (const [id, schema] of Object.entries(schemas)) registry.add(schema, { id });
   const { schemas: written } = z.toJSONSchema(registry, { io, uri: reference });
@@ -256,11 +256,25 @@ function plain({ $schema: _schema, $id: _id, ...schema }: JsonSchema): JsonSchem
 const inline = (schema: z.ZodType): JsonSchema =>
   plain(z.toJSONSchema(schema, { io: 'input' }) as JsonSchema);
 
-function refTo(schema: z.ZodType): JsonSchema {
-  const [id] = Object.entries({ ...answers, ...bodies }).find(([, known]) => known === schema) ?? [];
-  if (id === undefined)
-    throw new Error('A schema of the API has no name in lambdas/functions/api/openapi.ts');
-  return { $ref: reference(id) };
+type Named = Record<string, z.ZodType>;
+
+/** The schemas of the routes. One that is not listed above is named after its first route. */
+function schemasOf(routes: readonly Endpoint[]): { readonly input: Named; readonly output: Named } {
+  const schemas: { input: Named; output: Named } = { input: { ...bodies }, output: { ...answers } };
+  const add = (named: Named, id: string, schema: z.ZodType) => {
+    if (Object.values(named).includes(schema)) return;
+    if (id in named)
+      throw new Error(
+        `Two schemas of the API would be named ${id}. List one in lambdas/functions/api/openapi.ts.`,
+      );
+    named[id] = schema;
+  };
+  for (const route of routes) {
+    const name = route.operationId[0]!.toUpperCase() + route.operationId.slice(1);
+    if (route.body) add(schemas.input, `${name}Request`, route.body.schema);
+    for (const { schema } of Object.values(route.answers)) add(schemas.output, `${name}Response`, schema);
+  }
+  return schemas;
 }
 
 const errorDescriptions: Readonly<Record<number, string>> = {
@@ -298,7 +312,10 @@ export const refusalsOf = ({ path, refusals }: Pick<Endpoint, 'path' | 'refusals
   ...new Set([400, 401, 403, 405, ...refusals, ...(path.includes('{tenantId}') ? [409] : []), 429, 500, 503]),
 ];
 
-function describe(endpoint: Endpoint) {
+function describe(endpoint: Endpoint, named: Named) {
+  const refTo = (schema: z.ZodType) => ({
+    $ref: reference(Object.keys(named).find((id) => named[id] === schema)!),
+  });
   const { access } = endpoint;
   const isWrite = endpoint.method !== 'get' && !endpoint.changesNothing;
   const key = {
@@ -358,10 +375,14 @@ function describe(endpoint: Endpoint) {
   };
 }
 
-export function openApiDocument() {
+export function openApiDocument(routes = endpoints) {
+  const { input, output } = schemasOf(routes);
   const paths: Record<string, Record<string, unknown>> = {};
-  for (const endpoint of endpoints) {
-    paths[endpoint.path] = { ...paths[endpoint.path], [endpoint.method]: describe(endpoint) };
+  for (const endpoint of routes) {
+    paths[endpoint.path] = {
+      ...paths[endpoint.path],
+      [endpoint.method]: describe(endpoint, { ...output, ...input }),
+    };
   }
   return {
     openapi: '3.1.0',
@@ -389,7 +410,7 @@ export function openApiDocument() {
     components: {
       securitySchemes,
       headers,
-      schemas: { ...components(bodies, 'input'), ...components(answers, 'output') },
+      schemas: { ...components(input, 'input'), ...components(output, 'output') },
     },
   };
 }

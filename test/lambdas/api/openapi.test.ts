@@ -1,5 +1,8 @@
 import { createConfig, lintFromString } from '@redocly/openapi-core';
 import { expect, test } from 'vitest';
+import * as z from 'zod';
+import { plainBody } from '../../../lambdas/api-kit/plain-body.ts';
+import { openApiDocument } from '../../../lambdas/functions/api/openapi.ts';
 import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 import { createWorld } from './world.ts';
 
@@ -28,4 +31,20 @@ test('every route is described, with its refusals as problem+json', async () => 
   expect(body.paths['/v1/tenants/{tenantId}'].put.responses['409'].content).toHaveProperty(
     'application/problem+json',
   );
+});
+
+test('the schemas of a new route are named after it, and take no name that is in use', () => {
+  const schema = z.object({ text: z.string() });
+  const route = {
+    ...endpoints[0]!,
+    operationId: 'addNote',
+    body: plainBody(schema.strict()),
+    answers: { 200: { description: 'The note', schema } },
+  };
+  const { paths, components } = openApiDocument([route]);
+  for (const name of ['AddNoteRequest', 'AddNoteResponse']) {
+    expect(components.schemas[name]).toMatchObject({ required: ['text'] });
+    expect(JSON.stringify(paths)).toContain(`#/components/schemas/${name}`);
+  }
+  expect(() => openApiDocument([{ ...route, operationId: 'restore' }])).toThrow('named RestoreRequest');
 });
