@@ -1,9 +1,10 @@
-import type * as z from 'zod';
+import * as z from 'zod';
 import type { RouteAccess } from '../../contracts/api/access/route-access.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import type { Caller } from './caller.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Answer } from './idempotency.ts';
+import { tenantParams } from './schemas.ts';
 
 export interface Context {
   readonly deps: ApiDeps;
@@ -56,7 +57,20 @@ export interface Endpoint<P = unknown, Q = unknown, B = unknown> {
   handle(input: { params: P; query: Q; body: B }, context: Context): Promise<Answer>;
 }
 
+type WithTenant = `${string}{tenantId}${string}`;
+
+/** Without `params`, the path's only parameter is its tenant, if it has one. Without `query`, the route takes none. */
+type Declaration<Path extends string, P, Q, B> = Omit<Endpoint<P, Q, B>, 'params' | 'query'> &
+  Partial<Pick<Endpoint<P, Q, B>, 'params' | 'query'>> & { readonly path: Path };
+
 /** Checks the types of one endpoint against each other. The list of all endpoints holds them without these types. */
-export function endpoint<P, Q, B = undefined>(definition: Endpoint<P, Q, B>): Endpoint {
-  return definition as unknown as Endpoint;
+export function endpoint<
+  Path extends string,
+  P = Path extends WithTenant ? { tenantId: string } : unknown,
+  Q = unknown,
+  B = undefined,
+>(definition: Declaration<Path, P, Q, B>): Endpoint {
+  const none = z.strictObject({});
+  const params = definition.path.includes('{tenantId}') ? tenantParams : none;
+  return { params, query: none, ...definition } as unknown as Endpoint;
 }

@@ -7,10 +7,6 @@ import { tenantDocumentSchema } from './tenant-document.ts';
 
 export const tenantParams = z.strictObject({ tenantId: tenantIdSchema });
 
-export const noParams = z.strictObject({});
-
-export const noQuery = z.strictObject({});
-
 const limitText = 'must be a whole number from 1 to 100';
 
 export const pageQuery = z.strictObject({

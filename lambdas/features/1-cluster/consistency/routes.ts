@@ -8,7 +8,7 @@ import { dataLossIn } from '../../../../contracts/wire/released-texts.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../../api-kit/operations.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { noQuery, tenantAnswerSchema } from '../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
@@ -33,7 +33,6 @@ export const trustMember = endpoint({
     'EBS volumes are kept for seven days. A recovery starts from this member or its disk. A choice that can have no ' +
     'effect is refused.',
   params: z.strictObject({ tenantId: tenantIdSchema, member: memberNameSchema }),
-  query: noQuery,
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 422],
   async handle({ params: { tenantId, member } }, context) {

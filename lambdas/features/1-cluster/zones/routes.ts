@@ -12,7 +12,6 @@ import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { reasonBody } from '../../../api-kit/reason-body.ts';
-import { noParams, noQuery } from '../../../api-kit/schemas.ts';
 import { retryOnConflict } from '../../../engine/retry-on-conflict.ts';
 import { closedZoneOf, type ZoneClosure } from '../../../model/zone-closure.ts';
 import { isStorm } from '../../../safety/storm.ts';
@@ -39,8 +38,6 @@ export const listZones = endpoint({
   description:
     'At most one zone is closed: automatically (`outage`) or by an operator (`evacuating`). `failed` counts the ' +
     'unhealthy tenants whose failed members are all in the zone, and `confirmed` those whose tasks ECS has stopped.',
-  params: noParams,
-  query: noQuery,
   answers: { 200: { description: 'The zones', schema: zoneListSchema } },
   refusals: [],
   async handle(_input, { deps }) {
@@ -54,7 +51,6 @@ export const listZones = endpoint({
 const stateChangeRoute = {
   method: 'post',
   params: z.strictObject({ zone: zoneNameSchema }),
-  query: noQuery,
   body: reasonBody,
   answers: {
     200: { description: 'Nothing to change', schema: zoneDocumentSchema },

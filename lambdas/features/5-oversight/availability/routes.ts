@@ -4,7 +4,7 @@ import { filterFor } from '../../../api-kit/authorization.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
 import { SubjectError } from '../../../api-kit/problem.ts';
-import { noParams, pageOf, pageQuery, tenantPageSchema, tenantParams } from '../../../api-kit/schemas.ts';
+import { pageOf, pageQuery, tenantPageSchema } from '../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
 import { readTenantPage } from '../../../api-kit/tenant-page.ts';
 import { historyDays, type TimelineEvent } from '../../../model/operation.ts';
@@ -33,7 +33,6 @@ export const getAvailability = endpoint({
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'Report the share of time that the tenant was ready, and its outages',
   description,
-  params: tenantParams,
   query: periodQuery,
   answers: { 200: { description: 'The report', schema: availabilitySchema } },
   refusals: [404],
@@ -54,7 +53,6 @@ export const listAvailability = endpoint({
   },
   summary: 'Report the availability of every tenant, sorted by name',
   description: `${description} With a token, the list contains only the tenants that the token grants access to.`,
-  params: noParams,
   query: pageQuery.extend({
     ...periodQuery.shape,
     tenants: z

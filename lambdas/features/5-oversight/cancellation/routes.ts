@@ -5,7 +5,7 @@ import { record, requestReconcile } from '../../../api-kit/operations.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { reasonBody } from '../../../api-kit/reason-body.ts';
 import { errorOf, whyNoCancellation } from '../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema } from '../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import type { Operation } from '../../../model/operation.ts';
 import { dueNow } from '../../../model/record/engine.ts';
@@ -26,7 +26,6 @@ export const cancelOperation = endpoint({
     'with the same safety checks, and then ends (202). An operation that cannot be interrupted safely continues: ' +
     '409 `not-cancellable` says why, and when it will end. Repeating the request returns the same response.',
   params: operationParams,
-  query: noQuery,
   body: reasonBody,
   answers: {
     200: { description: 'The operation has ended', schema: tenantAnswerSchema },

@@ -3,7 +3,6 @@ import { reasonSchema } from '../../../../contracts/api/plain-text.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { recordRequest, requestReconcile } from '../../../api-kit/operations.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
-import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant } from '../../../api-kit/tenant-access.ts';
 import type { WriteLoss } from '../../../model/record/health.ts';
 import { lossDocument, lossDocumentSchema, lossesOf, withoutLosses } from '../../1-cluster/health/losses.ts';
@@ -28,8 +27,6 @@ export const acknowledgeLosses = endpoint({
   description:
     "Removes the entries from the tenant's `losses`, and their alarms. The timeline records the caller, and the " +
     'availability report keeps showing the loss. If there is nothing to acknowledge, the list in the response is empty.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(acknowledgeBodySchema, true),
   answers: { 200: { description: 'The losses that were acknowledged', schema: acknowledgeAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

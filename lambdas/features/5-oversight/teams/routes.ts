@@ -3,7 +3,6 @@ import { pricesAsOf, pricesRegion } from '../../../../contracts/api/cost/prices.
 import { usdPerMonthOf } from '../../../../contracts/api/cost/tenant.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
-import { noParams, noQuery } from '../../../api-kit/schemas.ts';
 import { TeamReader } from '../../../api-kit/team-reader.ts';
 import { coversTeam } from '../../../api-kit/team-scope.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
@@ -21,8 +20,6 @@ export const listTeams = endpoint({
   summary: 'List the teams with their limits, usage and estimated cost',
   description:
     'In the order of the setting `teams`. Without that setting, the list is empty. With a token, it has only the teams whose prefixes the token covers.',
-  params: noParams,
-  query: noQuery,
   answers: { 200: { description: 'All teams', schema: teamListSchema } },
   refusals: [],
   async handle(_input, { deps, caller }) {
@@ -38,7 +35,6 @@ export const getTeam = endpoint({
   access: { role: 'viewer', scope: 'team' },
   summary: 'Get the limits, usage and estimated cost of a team',
   params: z.strictObject({ team: z.string().max(64) }),
-  query: noQuery,
   answers: { 200: { description: 'The team', schema: teamDocumentSchema } },
   refusals: [404],
   async handle(_input, { deps, caller }) {

@@ -8,7 +8,7 @@ import { placeIn, placeTenant } from '../../../api-kit/placement.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../api-kit/refusals.ts';
-import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api-kit/schemas.ts';
+import { credentialsAnswerSchema } from '../../../api-kit/schemas.ts';
 import { announce } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { clientsAuthority } from '../../../features/2-records/certificates/ca.ts';
@@ -48,8 +48,6 @@ export const exportCa = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary: "Get a tenant's CA, with its private key, for a move",
   description: 'The timeline records the caller.',
-  params: tenantParams,
-  query: noQuery,
   answers: { 200: { description: 'The CA', schema: caTransferSchema } },
   refusals: [404, 409, 422],
   async handle({ params: { tenantId } }, context) {
@@ -80,8 +78,6 @@ export const issueForMove = endpoint({
   summary: 'Issue a certificate for root with which a move reaches the old tenant',
   description:
     'It is valid for 12 hours, and is not on the list of certificates. Unlike the other routes for certificates, this one works after the cutover. The timeline records the caller.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(moveCertificateBodySchema),
   answers: { 200: { description: 'The certificate', schema: moveCertificateSchema } },
   refusals: [404, 409, 413, 415, 422],
@@ -118,8 +114,6 @@ export const returnCertificates = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Add the certificates that the new tenant of an aborted move has issued or revoked',
   description: "The body is the new tenant's answer to `exportCa`. The CA of the old tenant stays the same.",
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(returnBodySchema),
   answers: migrationAnswers,
   refusals: migrationRefusals,
@@ -182,8 +176,6 @@ export const putArrival = endpoint({
   description:
     'Like `putTenant` with `migrateFrom`, but the tenant gets the CA from `exportCa`, unless it leaves its team. Send it again once the old ' +
     'tenant is held, to add the certificates that were issued or revoked in between.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(arrivalBodySchema),
   answers: migrationAnswers,
   refusals: [403, ...migrationRefusals],

@@ -10,7 +10,6 @@ import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { problemSchema, renderProblem } from '../../../api-kit/problem.ts';
 import { type DryRunContext, rehearse, withoutEffects, withRecord } from '../../../api-kit/rehearsal.ts';
-import { noQuery } from '../../../api-kit/schemas.ts';
 import { addToSum, type Sum, sumSchema } from '../../../api-kit/sum-of-changes.ts';
 import { defaultsFor } from '../../../api-kit/tenant-defaults.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
@@ -80,8 +79,6 @@ export const dryRun = endpoint({
   description:
     'Each change is decided as its own request would be now, after the accepted changes before it. Their sum counts against ' +
     "the limits of the deployment, its cells and its teams. The caller's permission to make the changes is not checked.",
-  params: z.strictObject({}),
-  query: noQuery,
   body: { ...plainBody(withUncheckedSpecs), schema: dryRunBodySchema },
   answers: { 200: { description: 'The decision on each change, in order', schema: dryRunAnswerSchema } },
   refusals: [403, 413, 415],

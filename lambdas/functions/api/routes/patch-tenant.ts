@@ -3,7 +3,7 @@ import { dataAccessFields } from '../../../../contracts/spec/access-fields.ts';
 import { fieldsOfSpec } from '../../../../contracts/spec/spec.ts';
 import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { requireTeamLabels } from '../../../api-kit/team-labels.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
 import { shorteningOf } from '../../../features/2-records/backup/routes/own-backups.ts';
@@ -30,8 +30,6 @@ export const patchTenant = endpoint({
     '`spec.labels` replaces all labels; `labelChanges` sets individual labels, or removes those whose value is null. ' +
     '`maintenanceWindow: null` removes the window. Members are replaced slowly enough for clients to discover the new ones ' +
     '(`clientRefreshSeconds`). `fast: true` skips this wait, also for an operation that has already started.',
-  params: tenantParams,
-  query: noQuery,
   body: { schema: patchBodySchema, read: readPatchBody },
   answers: {
     200: { description: 'Nothing to change', schema: tenantAnswerSchema },

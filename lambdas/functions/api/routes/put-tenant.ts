@@ -19,7 +19,7 @@ import {
 import { newOperation, record, requestReconcile } from '../../../api-kit/operations.ts';
 import { placeIn, placeTenant } from '../../../api-kit/placement.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { documentOf } from '../../../api-kit/tenant-access.ts';
 import { requireSafeVersion } from '../../../api-kit/versions.ts';
 import {
@@ -53,7 +53,6 @@ export const putTenant = endpoint({
     'with the data of another etcd cluster. With `migrateFrom`, its members wait for a copy of a running one. ' +
     'With `ifAbsent=true`, an existing tenant is not changed, and the answer is ' +
     '409 `already-exists`.',
-  params: tenantParams,
   query: z.strictObject({ ifAbsent: z.enum(['true', 'false']).optional() }),
   body: { schema: putBodySchema, optional: true, read: readPutBody },
   answers: {

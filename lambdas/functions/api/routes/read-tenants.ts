@@ -1,6 +1,5 @@
-import * as z from 'zod';
 import { endpoint } from '../../../api-kit/endpoint.ts';
-import { noQuery, pageQuery, tenantPageSchema, tenantParams } from '../../../api-kit/schemas.ts';
+import { pageQuery, tenantPageSchema } from '../../../api-kit/schemas.ts';
 import { documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api-kit/tenant-document.ts';
 import { readTenantPage } from '../../../api-kit/tenant-page.ts';
@@ -14,8 +13,6 @@ export const getTenant = endpoint({
   description:
     '`requests` says which requests the tenant accepts now, and `cancellations` which open operations can be ' +
     'cancelled. A refused entry has the `code` that the route would return with 409, and a `reason` to show to users.',
-  params: tenantParams,
-  query: noQuery,
   answers: { 200: { description: 'The tenant', schema: tenantDocumentSchema } },
   refusals: [404],
   async handle({ params }, { deps }) {
@@ -37,7 +34,6 @@ export const listTenants = endpoint({
     'The list reflects changes within about a second, and each entry shows the current state of its tenant. With ' +
     'a token, the list contains only the tenants that the token grants access to. A tenant whose record cannot be ' +
     'read is in `unreadable` instead of `items`.',
-  params: z.strictObject({}),
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: tenantPageSchema } },
   refusals: [],

@@ -3,7 +3,6 @@ import { isSameValue } from '../../../../contracts/lib/same-value.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant } from '../../../api-kit/tenant-access.ts';
 import {
   mostStackResources,
@@ -28,8 +27,6 @@ export const patchStackResources = endpoint({
   description:
     'The construct `EtcdTenant` calls this, so that its removal does not delete a tenant that another resource has ' +
     'adopted. Adding a resource drops the retained ones.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(stackResourcesBodySchema),
   answers: {
     200: { description: 'Recorded', schema: stackResourcesAnswerSchema },

@@ -11,7 +11,7 @@ import { endpoint } from '../../../api-kit/endpoint.ts';
 import { newOperation } from '../../../api-kit/operations.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { withUsers } from '../../../features/1-cluster/users/changes.ts';
 import { describeUsersChange } from '../../../features/1-cluster/users/describe.ts';
@@ -61,8 +61,6 @@ export const getUsers = endpoint({
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'List the etcd users of the spec',
   description: 'The list has neither root nor the users that were made in etcd itself.',
-  params: tenantParams,
-  query: noQuery,
   answers: { 200: { description: 'The users', schema: usersListSchema } },
   refusals: [404],
   async handle({ params: { tenantId } }, { deps }) {
@@ -95,8 +93,6 @@ export const changeUsers = endpoint({
   description:
     'Each named user gets exactly the prefixes that are sent, and null removes it. Other users and omitted passwords ' +
     'stay. If the cluster is running, the operation succeeds when etcd has the change.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(usersBodySchema),
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

@@ -1,7 +1,6 @@
-import * as z from 'zod';
 import { release } from '../../../../contracts/release.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
-import { noQuery, versionsSchema } from '../../../api-kit/schemas.ts';
+import { versionsSchema } from '../../../api-kit/schemas.ts';
 import { versionsDocument } from '../../../api-kit/versions.ts';
 
 export const getVersions = endpoint({
@@ -10,8 +9,6 @@ export const getVersions = endpoint({
   operationId: 'getVersions',
   access: { role: 'viewer', scope: 'none' },
   summary: 'List the etcd versions that this deployment offers, and its release',
-  params: z.strictObject({}),
-  query: noQuery,
   answers: { 200: { description: 'Offered and refused versions', schema: versionsSchema } },
   refusals: [],
   async handle(_input, { deps }) {

@@ -3,13 +3,7 @@ import { NotFoundError } from '../../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../../contracts/spec/names.ts';
 import { withDeletionProgress } from '../../../../api-kit/deletion-progress.ts';
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
-import {
-  noQuery,
-  operationPageSchema,
-  pageQuery,
-  tenantParams,
-  timelinePageSchema,
-} from '../../../../api-kit/schemas.ts';
+import { operationPageSchema, pageQuery, timelinePageSchema } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { type Operation, operationSchema, type TimelineEvent } from '../../../../model/operation.ts';
 import type { Page } from '../../../../model/page.ts';
@@ -59,7 +53,6 @@ export const listOperations = endpoint({
   operationId: 'listOperations',
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'List the operations of a tenant, newest first',
-  params: tenantParams,
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: operationPageSchema } },
   refusals: [404],
@@ -96,7 +89,6 @@ export const getOperation = endpoint({
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'Get an operation and its steps',
   params: operationParams,
-  query: noQuery,
   answers: { 200: { description: 'The operation', schema: operationSchema } },
   refusals: [404],
   async handle({ params: { tenantId, operationId } }, context) {
@@ -111,7 +103,6 @@ export const getTimeline = endpoint({
   operationId: 'getTimeline',
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'List timeline events (observations, decisions, actions and refusals), newest first',
-  params: tenantParams,
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: timelinePageSchema } },
   refusals: [404],

@@ -3,7 +3,7 @@ import type { Answer } from '../../../../api-kit/idempotency.ts';
 import { newOperation, record, requestReconcile } from '../../../../api-kit/operations.ts';
 import { reasonBody } from '../../../../api-kit/reason-body.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 import { awaitsFinalBackup } from '../../../../model/deletion.ts';
 import { dueNow } from '../../../../model/record/engine.ts';
@@ -13,8 +13,6 @@ import { ended } from '../ended.ts';
 
 const common = {
   method: 'post',
-  params: tenantParams,
-  query: noQuery,
   answers: {
     200: { description: 'Nothing to change', schema: tenantAnswerSchema },
     202: { description: 'Done', schema: tenantAnswerSchema },

@@ -8,7 +8,7 @@ import { newOperation, recordMerged } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
 import { announce, refOf } from '../../../../api-kit/start-operation.ts';
 import { requireTeamRetention } from '../../../../api-kit/team-limits.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
@@ -69,8 +69,6 @@ export const listBackups = endpoint({
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'List full snapshots, newest first, and the restorable period',
   description: 'Also works for a deleted tenant while its backups are kept.',
-  params: tenantParams,
-  query: noQuery,
   answers: { 200: { description: 'The backups', schema: backupListSchema } },
   refusals: [404],
   async handle({ params: { tenantId } }, { deps }) {
@@ -95,7 +93,6 @@ export const listBackupsOfLife = endpoint({
   access: { role: 'owner', scope: 'tenant' },
   summary: 'List the full snapshots of a deleted tenant of this name',
   params: tenantParams.extend({ lifeId: ulidSchema }),
-  query: noQuery,
   answers: { 200: { description: 'The backups', schema: backupListSchema } },
   refusals: [404],
   async handle({ params: { tenantId, lifeId } }, { deps }) {
@@ -151,8 +148,6 @@ export const takeBackup = endpoint({
     'Full snapshots are taken automatically every `spec.backup.intervalMinutes`, and deltas are uploaded in ' +
     'between. Repeating the request while a snapshot is in progress returns the same operation. With `keep`, the ' +
     'snapshot is kept as by `keepBackup`, and the request is refused while a different one is in progress.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(takeBackupBodySchema, true),
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
@@ -195,7 +190,6 @@ export const proveBackup = endpoint({
     'Repeating the request while a drill is in progress returns the same operation. After a drill has found a ' +
     'mismatch, `accept=cluster` declares the data in the cluster correct: later backups are no longer suspect, ' +
     'and retention applies to the older ones again.',
-  params: tenantParams,
   query: z.strictObject({ accept: z.literal('cluster').optional() }),
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 422],

@@ -14,7 +14,6 @@ import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest, requestReconcile } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery } from '../../../../api-kit/schemas.ts';
 import { requireTeamRetention } from '../../../../api-kit/team-limits.ts';
 import { cellOf, changeTenant } from '../../../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../../../engine/activity-of.ts';
@@ -72,7 +71,6 @@ const keeping = {
   method: 'post',
   description:
     'Nothing deletes it in that time, not even the deletion of the tenant. It never expires sooner than before.',
-  query: noQuery,
   body: plainBody(keepBodySchema),
   answers,
   refusals: [404, 409, 413, 415, 422],
@@ -107,7 +105,6 @@ export const keepBackupOfLife = endpoint({
 const release = {
   method: 'post',
   description: 'Ordinary retention applies to the snapshot again, and may delete it at once.',
-  query: noQuery,
   answers,
   refusals: [404, 409, 422],
 } as const;

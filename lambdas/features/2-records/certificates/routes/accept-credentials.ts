@@ -6,7 +6,7 @@ import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { requestRules } from '../../../../api-kit/refusals.ts';
-import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
+import { credentialsAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import type { Pki } from '../../../../model/record/certificates.ts';
 import { addUserOf, awaitUserOf } from '../../../1-cluster/users/routes/first-certificate.ts';
@@ -34,8 +34,6 @@ export const acceptCredentials = endpoint({
     'separate tenant. Returns the same certificate with the chain that this tenant needs to accept it. The user ' +
     'name stays the same. Only this certificate is accepted, until it expires. `caBundle` is the CA bundle of ' +
     'this tenant.',
-  params: tenantParams,
-  query: noQuery,
   body,
   answers: { 200: { description: 'The certificate', schema: credentialsAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

@@ -10,7 +10,7 @@ import { recordRequest, requestBackupSoon, requestReconcile } from '../../../../
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
+import { credentialsAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { changeTenant, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import type { CertificateAuthority, ClientCertificate } from '../../../../engine/ports/pki.ts';
 import type { ClientRecord, Expiries, Pki } from '../../../../model/record/certificates.ts';
@@ -58,8 +58,6 @@ export const postCredentials = endpoint({
     'name. `"commonName": false` omits it, for clients of the etcd JSON gateway (Patroni, APISIX), which ' +
     'authenticate with a user name and password. The first certificate for a name creates its etcd user, and the ' +
     'answer waits up to 8 s for a running cluster to have it, unless several other new users are waiting.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(credentialsBodySchema),
   answers: { 200: { description: 'The certificate', schema: credentialsAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

@@ -4,7 +4,6 @@ import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { clientCaId, isWatched } from '../expiry.ts';
 import { clientsOf } from '../sweep.ts';
@@ -33,8 +32,6 @@ export const dismissCredentials = endpoint({
   description:
     'For a certificate that is no longer needed. It stays valid until it expires, but is not listed in the ' +
     "tenant's `expiring`. Certificates that are issued for the user later cause warnings again.",
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(dismissBodySchema),
   answers: { 200: { description: 'Dismissed', schema: dismissAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { clientRecordSchema } from '../../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
@@ -48,8 +47,6 @@ export const listCredentials = endpoint({
   summary: 'List unexpired client certificates, newest first',
   description:
     'Returns the user, serial number and dates of each certificate, but not the certificate itself.',
-  params: tenantParams,
-  query: noQuery,
   answers: { 200: { description: 'The list', schema: credentialsListSchema } },
   refusals: [404],
   async handle({ params: { tenantId } }, { deps }) {

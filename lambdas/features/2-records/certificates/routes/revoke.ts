@@ -11,7 +11,7 @@ import { newOperation, recordMerged, requestReconcile } from '../../../../api-ki
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { announce, refOf, withOperation } from '../../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../../../engine/activity-of.ts';
@@ -79,8 +79,6 @@ export const revokeCredentials = endpoint({
     'operation to finish, but also run while automation is paused. A hibernated tenant rejects the certificates ' +
     'when it wakes. The operation succeeds when every member has been seen to enforce the list and the list is saved ' +
     'in the backup bucket. New certificates can still be issued for the user, with a new key.',
-  params: tenantParams,
-  query: noQuery,
   body,
   answers: {
     200: { description: 'Already revoked', schema: revokeAnswerSchema },

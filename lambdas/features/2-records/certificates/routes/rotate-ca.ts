@@ -13,7 +13,7 @@ import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../../api-kit/operations.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { isRotating, requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { announce, refOf, withOperation } from '../../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import type { Rollover } from '../../../../model/record/certificates.ts';
@@ -69,8 +69,6 @@ export const rotateCa = endpoint({
     'until they fetch new credentials and the new caBundle. Such a rotation continues while automation is paused, ' +
     'and takes effect immediately for a hibernated tenant. If another rotation is waiting for clients, ' +
     '`retireOldNow` finishes it and then replaces its new CA too.',
-  params: tenantParams,
-  query: noQuery,
   body,
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

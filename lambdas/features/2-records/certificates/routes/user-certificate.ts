@@ -8,7 +8,7 @@ import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { credentialsAnswerSchema, noQuery } from '../../../../api-kit/schemas.ts';
+import { credentialsAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { clientsAuthority } from '../ca.ts';
 import { userArgument, userOfSegment } from '../client-user.ts';
@@ -80,7 +80,6 @@ export const issueUserCertificate = endpoint({
     'A policy or a token can allow this route for one user alone. The lifetime is at most 30 days, or that of the ' +
     'certificate in `renews`. However short it is, the certificate causes an expiry warning until it is renewed.',
   params,
-  query: noQuery,
   body: plainBody(userCertificateBodySchema),
   answers: { 200: { description: 'The certificate', schema: credentialsAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
@@ -152,7 +151,6 @@ export const reportCertificateUse = endpoint({
     'A certificate that is not in use ends no expiry warning. One that has a holder causes a warning until that holder ' +
     'uses another one.',
   params,
-  query: noQuery,
   body: plainBody(certificateUseBodySchema),
   answers: { 200: { description: 'Recorded', schema: certificateUseSchema } },
   refusals: [404, 409, 413, 415, 422],

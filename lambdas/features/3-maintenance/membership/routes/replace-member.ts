@@ -6,7 +6,7 @@ import { newOperation, recordMerged, requestReconcile } from '../../../../api-ki
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { replaceBody } from '../../../../api-kit/reason-body.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { announce, hurried, hurriedText, refOf, withOperation } from '../../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 import { replaceRequestsOf, withReplaceRequests } from '../../../../model/record/membership.ts';
@@ -24,7 +24,6 @@ export const replaceMember = endpoint({
     'the same operation. The old member is removed after clients have had time to discover another member ' +
     '(`clientRefreshSeconds`); `fast: true` skips this wait.',
   params: z.strictObject({ tenantId: tenantIdSchema, member: memberNameSchema }),
-  query: noQuery,
   body: replaceBody,
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

@@ -1,6 +1,5 @@
 import { readQueues } from '../../../../api-kit/cell-queues.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { noParams, noQuery } from '../../../../api-kit/schemas.ts';
 import { closedZoneOf } from '../../../../model/zone-closure.ts';
 import { queueDocument, queueDocumentSchema } from '../queue-document.ts';
 
@@ -15,8 +14,6 @@ export const getQueue = endpoint({
     'All counts are numbers of tenants. `repairs.inProgress` includes recoveries and blocked repairs, and the ' +
     'estimate assumes that none is blocked. It excludes `repairs.unconfirmed`: tenants with unreachable members ' +
     'whose tasks ECS has not stopped. `next` lists the first ten entries. The data may be two minutes old.',
-  params: noParams,
-  query: noQuery,
   answers: { 200: { description: 'The queue', schema: queueDocumentSchema } },
   refusals: [],
   async handle(_input, { deps }) {

@@ -5,7 +5,7 @@ import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../../../api-kit/operations.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { operationAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { operationAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { changeTenant } from '../../../../api-kit/tenant-access.ts';
 import {
   awaitsFinalBackup,
@@ -34,7 +34,6 @@ export const deleteTenant = endpoint({
     'The cluster is stopped first, and a final backup with every acknowledged write is taken. Nothing is removed ' +
     'until that has succeeded. `finalBackup=false` skips it, even when sent in a later request. Repeating the ' +
     'request returns the same operation. Deletion protection must be turned off first.',
-  params: tenantParams,
   query: z.strictObject({ finalBackup: z.enum(['true', 'false']).default('true') }),
   answers: { 202: { description: 'Accepted', schema: operationAnswerSchema } },
   refusals: [404, 409, 422],

@@ -7,7 +7,7 @@ import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../../../contra
 import { filterFor } from '../../../../api-kit/authorization.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { noParams, pageOf, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
+import { pageOf, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
 import { teamOf } from '../../../../model/team.ts';
 import { backupsEndOf } from '../../../../model/tombstone.ts';
 import { lifeIdOf } from '../../restore/plan/former-tenants.ts';
@@ -53,7 +53,6 @@ export const listDeletedTenants = endpoint({
     'Deleted tenants are listed for 35 days, and while they have kept snapshots. `limit` counts names: all deleted ' +
     'tenants of one name are on the same page, newest first. With a token, the list contains only the names that ' +
     'the token grants access to.',
-  params: noParams,
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: deletedTenantPageSchema } },
   refusals: [],

@@ -3,7 +3,7 @@ import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 import { dueNow } from '../../../../model/record/engine.ts';
 import { handoverOf, type Question } from '../../../../model/record/handover.ts';
@@ -26,8 +26,6 @@ export const approveRecovery = endpoint({
     'lost. A restore, a hibernation or a wake may ask too. An approval covers that question only: send its id. ' +
     '409 `question-changed` means that another question is open now. While disks are being examined, the ' +
     'tenant has an `offer` instead: send its id to continue without them.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(approveBodySchema, true),
   answers: {
     200: { description: 'Already approved', schema: tenantAnswerSchema },

@@ -2,14 +2,12 @@ import { noteOperation, resumeOperation } from '../../../../api-kit/earlier-atte
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { newOperation } from '../../../../api-kit/operations.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantAnswerSchema, tenantParams } from '../../../../api-kit/schemas.ts';
+import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { announce, withOperation } from '../../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 
 const common = {
   method: 'post',
-  params: tenantParams,
-  query: noQuery,
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 422],
   resume: ({ params }: { params: { tenantId: string } }, context: Context) =>

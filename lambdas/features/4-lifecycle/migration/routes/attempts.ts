@@ -15,7 +15,6 @@ import { noteStart, ownStart } from '../../../../api-kit/earlier-attempt.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
 import { detailsOf } from '../../../../engine/activity-of.ts';
@@ -45,7 +44,6 @@ const attemptParams = z.strictObject({
 const common = {
   method: 'post',
   params: attemptParams,
-  query: noQuery,
   answers: migrationAnswers,
   refusals: migrationRefusals,
 } as const;
@@ -72,8 +70,6 @@ export const beginAttempt = endpoint({
   description:
     'Requires the stage `waiting`. Returns the location for the copy. For a cutover, the caller then fences the ' +
     "source with etcd's alarm CORRUPT for the member ID in `attempt.fence`.",
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(attemptBodySchema),
   answers: { 200: { description: 'The attempt has begun', schema: attemptAnswerSchema } },
   refusals: migrationRefusals,

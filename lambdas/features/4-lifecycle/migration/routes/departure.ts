@@ -13,7 +13,6 @@ import { recordRequest, requestReconcile } from '../../../../api-kit/operations.
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { errorOf, whyNoMove } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 import { hasMoved } from '../../../../engine/activity-of.ts';
 import { dueNow } from '../../../../model/record/engine.ts';
@@ -39,8 +38,6 @@ export const putDeparture = endpoint({
     'Send `held` before the cluster is fenced: from then on it is not repaired or recovered, and has no alarms. ' +
     '`moved` follows the commit. `stopping` removes the DNS records and stops the members for good. Send `released` ' +
     'only after the attempt of the new tenant has been cancelled.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(departureBodySchema),
   answers: migrationAnswers,
   refusals: migrationRefusals,

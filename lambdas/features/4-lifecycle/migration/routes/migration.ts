@@ -8,7 +8,6 @@ import { newOperation, record, requestReconcile } from '../../../../api-kit/oper
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 import { type TenantDocument, tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';
@@ -78,8 +77,6 @@ export const prepareMigration = endpoint({
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Keep the members of a migration waiting',
   description: `Members wait for ${waitingHours} more hours. If they have been stopped, new ones are launched. \`identity\` replaces what is recorded about the source.`,
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(prepareBodySchema, true),
   answers: migrationAnswers,
   refusals: migrationRefusals,
@@ -113,8 +110,6 @@ export const finishMigration = endpoint({
   description:
     'Send this once the source has stopped. The tenant must have a backup of its own. Afterwards, the migration ' +
     'cannot be cancelled.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(finishBodySchema),
   answers: migrationAnswers,
   refusals: migrationRefusals,

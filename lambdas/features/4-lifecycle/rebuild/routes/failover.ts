@@ -23,7 +23,6 @@ import {
 } from '../../../../api-kit/new-tenant.ts';
 import { placeTenant } from '../../../../api-kit/placement.ts';
 import { ApiError, SubjectError } from '../../../../api-kit/problem.ts';
-import { noQuery } from '../../../../api-kit/schemas.ts';
 import { previewTeamLimits } from '../../../../api-kit/team-limits.ts';
 import { documentOf } from '../../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
@@ -107,7 +106,6 @@ export const restoreFromSource = endpoint({
     'the estimate shows the point that they reach. If the tenant has already been restored, returns 200 with that ' +
     'operation.',
   params: z.strictObject({ bucket: bucketNameSchema, tenantId: tenantIdSchema }),
-  query: noQuery,
   body,
   answers: {
     200: { description: 'Nothing was started', schema: failoverAnswerSchema },

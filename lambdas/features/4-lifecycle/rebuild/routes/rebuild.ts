@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { tenantIdSchema } from '../../../../../contracts/spec/names.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
-import { noParams, noQuery, pageOf, pageQuery, tenantParams } from '../../../../api-kit/schemas.ts';
+import { pageOf, pageQuery } from '../../../../api-kit/schemas.ts';
 import { cellOf, unknownTenant } from '../../../../api-kit/tenant-access.ts';
 import { rebuildReportSchema } from '../wire.ts';
 
@@ -19,7 +19,6 @@ export const listDescribed = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'List the tenants that have a descriptor in the backup bucket',
   description: 'The list does not depend on the table. It includes deleted tenants.',
-  params: noParams,
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: namePageSchema } },
   refusals: [],
@@ -40,8 +39,6 @@ export const rebuildTenant = endpoint({
   description:
     'For a table that was lost or restored to an earlier time. No task is started or stopped, and no item is deleted. ' +
     'The request can be repeated. With `dryRun` nothing is changed.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(rebuildBodySchema, true),
   answers: { 200: { description: 'The differences found', schema: rebuildReportSchema } },
   refusals: [404, 413, 415, 422],

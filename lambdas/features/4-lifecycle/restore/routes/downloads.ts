@@ -11,7 +11,6 @@ import { type BodyReader, type Context, endpoint } from '../../../../api-kit/end
 import type { Answer } from '../../../../api-kit/idempotency.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { livesOf } from '../plan/former-tenants.ts';
@@ -72,7 +71,6 @@ export const downloadBackup = endpoint({
     'them for an hour. `nanny backup download` builds a plain etcd snapshot from them. The credentials expose all data of the tenant, ' +
     'like a root certificate, and the timeline records the caller. Hibernated tenants work too. ' +
     'While the backups fetch writes that the point needs, the answer is `backups-behind`.',
-  params: tenantParams,
   query: asOfQuery,
   body: downloadBody,
   answers,
@@ -93,7 +91,6 @@ export const downloadLife = endpoint({
     'Like `downloadBackup`, for the deleted tenant with this id. If the name has been reused, the request is recorded only in the ' +
     "API's log, because the timeline then belongs to another tenant.",
   params: deletedParams,
-  query: noQuery,
   body: downloadBody,
   answers,
   refusals: [404, 409, 413, 415, 422],

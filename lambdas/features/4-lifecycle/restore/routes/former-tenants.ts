@@ -8,7 +8,6 @@ import { isoTimeSchema, ulidSchema } from '../../../../../contracts/spec/names.t
 import { resumeOperation } from '../../../../api-kit/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type Life, livesOf } from '../plan/former-tenants.ts';
 import { requireCloneName } from './clone-name.ts';
@@ -42,8 +41,6 @@ export const listLives = endpoint({
   description:
     'Deleted tenants are listed for 35 days, and while they have kept snapshots. The list is empty if no tenant has ' +
     'had the name. This route requires a separate permission, because the name may now belong to another team.',
-  params: tenantParams,
-  query: noQuery,
   answers: { 200: { description: 'The tenants', schema: livesSchema } },
   refusals: [],
   async handle({ params: { tenantId } }, context) {
@@ -77,7 +74,6 @@ export const restoreLife = endpoint({
     'all data of the current tenant of that name. The operation and the timeline record the source tenant and the ' +
     'caller.',
   params: deletedParams,
-  query: noQuery,
   body: restoreBody,
   answers: restoreAnswers,
   refusals: [403, 404, 409, 413, 415, 422],

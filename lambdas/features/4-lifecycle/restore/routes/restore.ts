@@ -30,7 +30,6 @@ import { newOperation, record } from '../../../../api-kit/operations.ts';
 import { placeIn, requireRoomIn } from '../../../../api-kit/placement.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { isStranded, requireAccepted } from '../../../../api-kit/refusals.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { announce, withOperation } from '../../../../api-kit/start-operation.ts';
 import { previewTeamLimits } from '../../../../api-kit/team-limits.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
@@ -209,8 +208,6 @@ export const restoreTenant = endpoint({
     'CA is created and the source is not affected. ' +
     'If the backups lack writes up to the restore point, the operation ' +
     'first fetches them from the cluster, and fails if it cannot. The estimate describes the result; with `dryRun`, nothing is started.',
-  params: tenantParams,
-  query: noQuery,
   body: restoreBody,
   answers: restoreAnswers,
   refusals: [403, 404, 409, 413, 415, 422],
@@ -228,8 +225,6 @@ export const cloneIntoTeam = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Clone the tenant into a new tenant of any team',
   description: 'Like `restoreTenant` with `into`, but the name may belong to another team than the source.',
-  params: tenantParams,
-  query: noQuery,
   body: restoreBody,
   answers: restoreAnswers,
   refusals: [404, 409, 413, 415, 422],

@@ -11,7 +11,7 @@ import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../../../contra
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { ApiError, SubjectError } from '../../../../api-kit/problem.ts';
-import { noParams, noQuery, pageOf, pageQuery } from '../../../../api-kit/schemas.ts';
+import { pageOf, pageQuery } from '../../../../api-kit/schemas.ts';
 import type { SourceBucket } from '../../../../engine/ports/buckets.ts';
 import { bucketNameSchema } from '../../../../model/record/rebuild.ts';
 import { teamOf } from '../../../../model/team.ts';
@@ -43,8 +43,6 @@ export const listSources = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary:
     'List the buckets of other deployments that this one may restore from (the setting restoreSources)',
-  params: noParams,
-  query: noQuery,
   answers: { 200: { description: 'The bucket names', schema: sourceListSchema } },
   refusals: [],
   handle: async (_input, { deps }) => ({ status: 200, body: { items: deps.restoreSources } }),

@@ -7,7 +7,6 @@ import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { checkNewName, checkQuota } from '../../../../api-kit/new-tenant.ts';
 import { placeTenant } from '../../../../api-kit/placement.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { readSpecBody, specBodySchema } from '../../../../api-kit/spec-body.ts';
 import { requireTeamLabels } from '../../../../api-kit/team-labels.ts';
 import { previewTeamLimits } from '../../../../api-kit/team-limits.ts';
@@ -53,8 +52,6 @@ export const grantUpload = endpoint({
     'Checks that a tenant with this spec can be created from the snapshot. Returns an upload location and ' +
     'credentials for that upload only. After uploading the file, create the tenant with `snapshot`. Unused ' +
     'uploads are removed after a week.',
-  params: tenantParams,
-  query: noQuery,
   body: { schema: uploadBodySchema, read: readUploadBody },
   answers: { 200: { description: 'The upload location and credentials', schema: uploadAnswerSchema } },
   refusals: [403, 409, 413, 415, 422],

@@ -14,7 +14,6 @@ import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
-import { tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { clusterIdOf, dnsNameOf, endpointsOf } from '../../../../api-kit/tenant-document.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
@@ -31,7 +30,6 @@ export const getConnection = endpoint({
     'folder `dir`. By default, `endpoints` contains the stable DNS name of the tenant. `endpoints=members` ' +
     'returns the current member addresses instead. Each address stops working when a repair, resize or upgrade ' +
     'replaces its member. `endpoints=own` uses the first name in `spec.dnsNames`, which survives a failover.',
-  params: tenantParams,
   query: z.strictObject({
     format: z.enum(connectionFormats).default('json'),
     endpoints: z.enum(endpointChoices).default('dns'),

@@ -3,7 +3,6 @@ import { ports } from '../../../../../contracts/etcd/addresses.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { connectionOf } from './connection.ts';
 
@@ -34,8 +33,6 @@ export const openTunnel = endpoint({
   description:
     '`nanny tunnel` calls this route before it opens a tunnel, and the timeline records the call. The API does ' +
     'not open the tunnel. AWS does, using the `ssm:StartSession` permission of the caller on the instance `via`.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(tunnelBodySchema, true),
   answers: { 200: { description: 'The DNS name and port to forward to', schema: tunnelAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

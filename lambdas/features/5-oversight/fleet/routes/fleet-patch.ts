@@ -9,7 +9,7 @@ import { noTenant } from '../../../../api-kit/idempotency.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { reasonBody } from '../../../../api-kit/reason-body.ts';
-import { fleetPatchAnswerSchema, noParams, noQuery } from '../../../../api-kit/schemas.ts';
+import { fleetPatchAnswerSchema } from '../../../../api-kit/schemas.ts';
 import { retryOnConflict } from '../../../../engine/retry-on-conflict.ts';
 import { blocksOthers, defaultBakeMinutes, firstRollout, type Rollout } from '../rollout.ts';
 import { versionText, wantedBy } from './wanted.ts';
@@ -43,8 +43,6 @@ export const postFleetPatch = endpoint({
     'the next one starts. Tenants that already run the release on an older member image get the image of the last deploy. ' +
     'The fleet patch stops automatically if a tenant that it has patched, or is patching, becomes unhealthy. ' +
     'It never changes the minor version. Only one fleet patch runs at a time. One that a deploy has started gives way to this request.',
-  params: noParams,
-  query: noQuery,
   body: plainBody(fleetPatchBodySchema),
   answers: { 202: { description: 'Started', schema: fleetPatchAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
@@ -111,8 +109,6 @@ export const getFleetPatch = endpoint({
   operationId: 'getFleetPatch',
   access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the newest fleet patch: its wave, tenants in progress or on hold, and events',
-  params: noParams,
-  query: noQuery,
   answers: { 200: { description: 'The fleet patch', schema: fleetPatchAnswerSchema } },
   refusals: [404],
   async handle(_input, { deps }) {
@@ -121,8 +117,6 @@ export const getFleetPatch = endpoint({
 });
 
 const stopOrResume = {
-  params: noParams,
-  query: noQuery,
   answers: {
     200: { description: 'Nothing to change', schema: fleetPatchAnswerSchema },
     202: { description: 'Done', schema: fleetPatchAnswerSchema },

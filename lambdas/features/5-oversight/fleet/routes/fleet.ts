@@ -1,5 +1,5 @@
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { fleetSchema, noParams, noQuery } from '../../../../api-kit/schemas.ts';
+import { fleetSchema } from '../../../../api-kit/schemas.ts';
 import { loadOf } from '../../../../model/reservation.ts';
 
 export const getFleet = endpoint({
@@ -8,8 +8,6 @@ export const getFleet = endpoint({
   operationId: 'getFleet',
   access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the capacity and usage of the deployment and its cells',
-  params: noParams,
-  query: noQuery,
   answers: { 200: { description: 'The fleet', schema: fleetSchema } },
   refusals: [],
   async handle(_input, { deps }) {

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { orUnreadable, UnreadableRecordError } from '../../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../../contracts/spec/names.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { noParams, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
+import { pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
 import { readTenantPage } from '../../../../api-kit/tenant-page.ts';
 import { isResting } from '../../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
@@ -40,7 +40,6 @@ export const previewFleetPatch = endpoint({
   description:
     'Changes nothing. The result is that of this moment: the rollout checks each tenant again when it reaches it. ' +
     'A tenant whose record cannot be read is in `unreadable`, and would be held.',
-  params: noParams,
   query: pageQuery.extend({
     version: z.string().max(64).describe(versionText),
     canary: z

@@ -10,7 +10,6 @@ import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { reachOf } from '../../../2-records/backup/catalogue/own.ts';
@@ -93,7 +92,6 @@ export const readData = endpoint({
     '`nanny top`, `history`, `diff`, `undo` and `compare` read full snapshots and deltas with these S3 credentials, which are valid ' +
     'for an hour. The credentials expose all data of the tenant, and the timeline records the caller. The points, ' +
     'and for a history the newest state, are resolved as for a download.',
-  params: tenantParams,
   query: asOfQuery,
   body: plainBody(dataBodySchema),
   answers: { 200: { description: 'The backups, and credentials to read them', schema: dataAnswerSchema } },

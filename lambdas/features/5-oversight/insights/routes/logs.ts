@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { metricsPhrase } from '../../../../../contracts/wire/member-metrics.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { logLineSchema } from '../../../../api-kit/log-line.ts';
-import { pageOf, tenantParams } from '../../../../api-kit/schemas.ts';
+import { pageOf } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { formerTasksKept, memberTasksOf } from '../../../3-maintenance/membership/member-tasks.ts';
 import { withoutKeyNames } from './key-names.ts';
@@ -40,7 +40,6 @@ export const getLogs = endpoint({
   description:
     `Covers the current members and the last ${formerTasksKept} former members. ${shortPagesNote} ` +
     'The names of keys are hidden.',
-  params: tenantParams,
   query: logsQuery,
   answers: { 200: { description: 'One page', schema: logPageSchema } },
   refusals: [404, 429],

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import { memberMetricsSchema, metricsMessage } from '../../../../../contracts/wire/member-metrics.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { pageOf, tenantParams } from '../../../../api-kit/schemas.ts';
+import { pageOf } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { cursorParameter, readMemberLogs, shortPagesNote, sinceParameter } from './member-logs.ts';
 
@@ -37,7 +37,6 @@ export const getMemberMetrics = endpoint({
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'Request rates, latencies, watchers, leases and leader changes of each member',
   description: `Oldest first, for the members whose logs are available. ${shortPagesNote}`,
-  params: tenantParams,
   query: metricsQuery,
   answers: { 200: { description: 'One page', schema: memberMetricsPageSchema } },
   refusals: [404, 429],

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { pageOf, tenantParams } from '../../../../api-kit/schemas.ts';
+import { pageOf } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { cursorParameter, readMemberLogs, shortPagesNote, sinceParameter } from './member-logs.ts';
 import { slowRequestMessage, slowRequestOf, slowRequestSchema } from './slow-request.ts';
@@ -16,7 +16,6 @@ export const listSlowRequests = endpoint({
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Requests that took etcd more than 300 ms, with their keys and clients',
   description: `Newest first, from the logs of current and recent members. ${shortPagesNote}`,
-  params: tenantParams,
   query: z.strictObject({
     since: sinceParameter.describe('Only requests that ended at this time or later.'),
     cursor: cursorParameter,

@@ -3,7 +3,6 @@ import { plural } from '../../../../../contracts/api/amounts.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
-import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 
 /** It has no text field, so that key names cannot reach the table. */
@@ -31,8 +30,6 @@ export const recordUndo = endpoint({
   description:
     '`nanny undo` calls this route before its first write and after its last. The API changes no key: the caller ' +
     'writes to etcd with a client certificate.',
-  params: tenantParams,
-  query: noQuery,
   body: plainBody(undoBodySchema),
   answers: { 200: { description: 'Recorded', schema: undoAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],

@@ -4,7 +4,7 @@ import { filterFor } from '../../../../api-kit/authorization.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { SubjectError } from '../../../../api-kit/problem.ts';
-import { noParams, pageOf, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
+import { pageOf, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
 import { readTenantPage } from '../../../../api-kit/tenant-page.ts';
 import { historyDays, type TimelineEvent } from '../../../../model/operation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
@@ -25,7 +25,6 @@ export const listUsage = endpoint({
   summary: "Report each tenant's usage and estimated cost in a month",
   description:
     'The month is a calendar month in UTC, at most 12 months ago. Tenants that did not exist in it are left out, so a page can be empty and still have a cursor. With a token, the list contains only the tenants that the token grants access to.',
-  params: noParams,
   query: pageQuery.extend({
     month: z.string().regex(/^20\d\d-(0[1-9]|1[0-2])$/, 'must be a year and a month, such as 2026-11'),
     tenants: z
