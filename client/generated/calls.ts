@@ -498,6 +498,30 @@ export interface Schemas {
     fast?: boolean;
     labelChanges?: Record<string, string | null>;
   };
+  DownloadRequest: {
+    to?: "newest" | number | string | {
+      backup: string;
+    };
+    acceptSuspect?: boolean;
+  };
+  KeepRequest: {
+    name?: string;
+    seconds: number;
+  };
+  ReasonRequest: {
+    reason?: string;
+  };
+  RestoreRequest: {
+    to: "newest" | number | string | {
+      backup: string;
+    };
+    into?: string;
+    version?: string;
+    endLeases?: boolean;
+    acceptSuspect?: boolean;
+    maxLostRevisions?: number;
+    dryRun?: boolean;
+  };
   CreateRequest: {
     spec?: {
       members?: 1 | 3 | 5;
@@ -689,60 +713,25 @@ export interface Schemas {
     };
     remove?: string;
   };
-  UploadRequest: {
-    spec?: {
-      members?: 1 | 3 | 5;
-      version?: string;
-      size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
-      storageGiB?: number;
-      volume?: "ebs" | "ephemeral";
-      quotaMiB?: number;
-      autoCompaction?: {
-        mode: "off";
-      } | {
-        mode: "periodic";
-        retentionMinutes: number;
-      } | {
-        mode: "revision";
-        retentionRevisions: number;
-      };
-      maxRequestKiB?: number;
-      maxTxnOps?: number;
-      grpc?: "shared" | "native";
-      dnsNames?: Array<string>;
-      clientCas?: Array<string>;
-      deletionProtection?: boolean;
-      recovery?: "auto" | "approve";
-      quorumLossConfirmSeconds?: number;
-      unreachableSeconds?: number;
-      zoneOutageHoldMinutes?: number;
-      clientRefreshSeconds?: number;
-      backup?: {
-        intervalMinutes?: number;
-        pointInTimeHours?: number;
-        drillHours?: number;
-      };
-      monthlyBackups?: number;
-      maintenanceWindow?: {
-        days: Array<"mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun">;
-        start: string;
-        minutes: number;
-      } | null;
-      autoscale?: {
-        min: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
-        max: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
-      } | null;
-      autoQuotaMiB?: number | null;
-      labels?: Record<string, string> | null;
-      auth?: "on" | "off";
-      users?: Record<string, {
-        read?: Array<string>;
-        write?: Array<string>;
+  ReplaceRequest: {
+    reason?: string;
+    fast?: boolean;
+  };
+  MigrationPrepareRequest: {
+    identity?: {
+      members: Array<{
+        id: string;
+        isLearner: boolean;
+        url?: string;
+      }>;
+      revision: number;
+      compactRevision: number;
+      hash: number;
+      samples: Array<{
+        revision: number;
+        digest: number;
       }>;
     };
-    bytes: number;
-    etcdVersion: string;
-    key?: string;
   };
   MigrationAttemptRequest: {
     kind: "rehearsal" | "cutover";
@@ -773,21 +762,11 @@ export interface Schemas {
     graceRunsOn?: boolean;
     problem?: string;
   };
-  MigrationPrepareRequest: {
-    identity?: {
-      members: Array<{
-        id: string;
-        isLearner: boolean;
-        url?: string;
-      }>;
-      revision: number;
-      compactRevision: number;
-      hash: number;
-      samples: Array<{
-        revision: number;
-        digest: number;
-      }>;
-    };
+  MoveCertificateRequest: {
+    csr: string;
+  };
+  ReturnCertificatesRequest: {
+    ca: string;
   };
   ArrivalRequest: {
     ca: string;
@@ -868,11 +847,15 @@ export interface Schemas {
     id: string;
     deadline?: string;
   };
-  DownloadRequest: {
-    to?: "newest" | number | string | {
-      backup: string;
-    };
-    acceptSuspect?: boolean;
+  ApproveRequest: {
+    question?: string;
+  };
+  AcknowledgeRequest: {
+    id?: number;
+    reason?: string;
+  };
+  BackupRequest: {
+    keep?: Schemas['KeepRequest'];
   };
   DataAccessRequest: {
     purpose: "top" | "history" | "diff" | "undo" | "compare";
@@ -889,9 +872,17 @@ export interface Schemas {
     keys: number;
     done: number;
   };
-  TunnelRequest: {
-    via?: string;
-    http?: boolean;
+  UsersRequest: {
+    users: Record<string, {
+      read?: Array<string>;
+      write?: Array<string>;
+      passwordHash?: string;
+    } | null>;
+  };
+  RotateRequest: {
+    retireOldNow?: boolean;
+    finish?: boolean;
+    reason?: string;
   };
   CredentialsRequest: {
     user: string;
@@ -906,38 +897,6 @@ export interface Schemas {
     };
     passwordHash?: string;
   };
-  UsersRequest: {
-    users: Record<string, {
-      read?: Array<string>;
-      write?: Array<string>;
-      passwordHash?: string;
-    } | null>;
-  };
-  AcceptRequest: {
-    issuedFor: string;
-    certificate: string;
-  };
-  DismissRequest: {
-    id?: string;
-    user?: string;
-  };
-  WithdrawRequest: {
-    serialNumber?: string;
-    certificate?: string;
-    user?: string;
-    reason?: string;
-  };
-  AcknowledgeRequest: {
-    id?: number;
-    reason?: string;
-  };
-  BackupRequest: {
-    keep?: Schemas['KeepRequest'];
-  };
-  KeepRequest: {
-    name?: string;
-    seconds: number;
-  };
   UserCertificateRequest: {
     csr: string;
     commonName?: boolean;
@@ -949,37 +908,78 @@ export interface Schemas {
     isInUse: boolean;
     holder?: string;
   };
-  MoveCertificateRequest: {
-    csr: string;
+  AcceptRequest: {
+    issuedFor: string;
+    certificate: string;
   };
-  ReturnCertificatesRequest: {
-    ca: string;
-  };
-  ApproveRequest: {
-    question?: string;
-  };
-  ReasonRequest: {
+  WithdrawRequest: {
+    serialNumber?: string;
+    certificate?: string;
+    user?: string;
     reason?: string;
   };
-  ReplaceRequest: {
-    reason?: string;
-    fast?: boolean;
+  DismissRequest: {
+    id?: string;
+    user?: string;
   };
-  RotateRequest: {
-    retireOldNow?: boolean;
-    finish?: boolean;
-    reason?: string;
+  TunnelRequest: {
+    via?: string;
+    http?: boolean;
   };
-  RestoreRequest: {
-    to: "newest" | number | string | {
-      backup: string;
+  UploadRequest: {
+    spec?: {
+      members?: 1 | 3 | 5;
+      version?: string;
+      size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      storageGiB?: number;
+      volume?: "ebs" | "ephemeral";
+      quotaMiB?: number;
+      autoCompaction?: {
+        mode: "off";
+      } | {
+        mode: "periodic";
+        retentionMinutes: number;
+      } | {
+        mode: "revision";
+        retentionRevisions: number;
+      };
+      maxRequestKiB?: number;
+      maxTxnOps?: number;
+      grpc?: "shared" | "native";
+      dnsNames?: Array<string>;
+      clientCas?: Array<string>;
+      deletionProtection?: boolean;
+      recovery?: "auto" | "approve";
+      quorumLossConfirmSeconds?: number;
+      unreachableSeconds?: number;
+      zoneOutageHoldMinutes?: number;
+      clientRefreshSeconds?: number;
+      backup?: {
+        intervalMinutes?: number;
+        pointInTimeHours?: number;
+        drillHours?: number;
+      };
+      monthlyBackups?: number;
+      maintenanceWindow?: {
+        days: Array<"mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun">;
+        start: string;
+        minutes: number;
+      } | null;
+      autoscale?: {
+        min: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+        max: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      } | null;
+      autoQuotaMiB?: number | null;
+      labels?: Record<string, string> | null;
+      auth?: "on" | "off";
+      users?: Record<string, {
+        read?: Array<string>;
+        write?: Array<string>;
+      }>;
     };
-    into?: string;
-    version?: string;
-    endLeases?: boolean;
-    acceptSuspect?: boolean;
-    maxLostRevisions?: number;
-    dryRun?: boolean;
+    bytes: number;
+    etcdVersion: string;
+    key?: string;
   };
   FleetPatchRequest: {
     version: string;
@@ -1504,27 +1504,6 @@ export interface Schemas {
     tenant: Schemas['Tenant'] | null;
     operation: Schemas['Operation'] | null;
   };
-  DryRun: {
-    changes: Array<{
-      tenantId: string;
-      refusal?: Schemas['Problem'];
-      movedTo?: {
-        tenantId: string;
-        id: string;
-        url: string;
-        region: string;
-      };
-    }>;
-    sum: {
-      tenants: number;
-      teams: Array<{
-        name: string;
-        tenants: number;
-        vcpu: number;
-        storageGiB: number;
-      }>;
-    };
-  };
   TimelineEvent: {
     eventId: string;
     tenantId: string;
@@ -1664,6 +1643,464 @@ export interface Schemas {
       generation: number;
     };
   };
+  Credentials: {
+    user: string;
+    certificate: string;
+    caBundle: string;
+    privateKey?: string;
+    notAfter: string;
+  };
+  Upload: {
+    bucket: string;
+    key: string;
+    credentials: {
+      accessKeyId: string;
+      secretAccessKey: string;
+      sessionToken: string;
+      expiration: string;
+    };
+  };
+  Download: {
+    bucket: string;
+    pin: {
+      from: string;
+      bucket?: string;
+      backupId: string;
+      uploaded?: true;
+      incarnation: number;
+      key: string;
+      sha256: string;
+      bytes: number;
+      revision: number;
+      bumpRevision?: number;
+      etcdVersion: string;
+      deltas?: string;
+      except?: Array<string>;
+      segments: number;
+      segmentBytes: number;
+      until?: {
+        revision?: number;
+        at?: string;
+      };
+      users?: {
+        backupId: string;
+        key: string;
+        sha256: string;
+        bytes: number;
+      };
+      endLeases?: true;
+      expectedRevision: number;
+      doubt?: string;
+      contentAt: string;
+    };
+    gap: {
+      from: number;
+      to: number;
+    } | null;
+    behind: {
+      revisions: number;
+      isLowerBound?: true;
+      seconds: number;
+      at: string;
+      answered: boolean;
+    } | null;
+    credentials: {
+      accessKeyId: string;
+      secretAccessKey: string;
+      sessionToken: string;
+      expiration: string;
+    };
+  };
+  Availability: {
+    tenantId: string;
+    since: string;
+    until: string;
+    readyShare: number | null;
+    readyShareRange: {
+      least: number;
+      most: number;
+    } | null;
+    degradedSeconds: number;
+    deletedAt?: string;
+    seconds: {
+      ready: number;
+      down: number;
+      unknown: number;
+      excluded: number;
+    };
+    outageCount: number;
+    outages: Array<{
+      from: string;
+      to: string;
+      seconds: number;
+      isOngoing: boolean;
+      isPlanned: boolean;
+      reason: string;
+      message: string;
+      discarded: Array<{
+        extent: "nothing" | "known" | "unknown";
+        afterRevision: number;
+        lastRevision: number;
+        revisions: number;
+        since: string | null;
+        until: string;
+      }>;
+    }>;
+    degraded: Array<{
+      from: string;
+      to: string;
+      seconds: number;
+    }>;
+    unknown: Array<{
+      from: string;
+      to: string;
+      seconds: number;
+    }>;
+    excluded: Array<{
+      from: string;
+      to: string;
+      seconds: number;
+    }>;
+    isTruncated: boolean;
+  };
+  KeptBackup: {
+    backup: {
+      backupId: string;
+      tenantId: string;
+      incarnation: number;
+      key: string;
+      sha256: string;
+      bytes: number;
+      revision: number;
+      bumpRevision?: number;
+      madeOf?: {
+        tenantId: string;
+        incarnation: number;
+        bucket?: string;
+        endLeases?: true;
+        revision: number;
+      };
+      etcdVersion: string;
+      member: string;
+      reason: "scheduled" | "on-demand" | "before-step" | "before-delete" | "hibernate" | "new-chain" | "replacement" | "users-changed" | "long-history" | "beginning";
+      startedAt: string;
+      contentAt: string;
+      endedAt: string;
+      kept?: {
+        name?: string;
+        until: string;
+        at: string;
+      };
+      beforeHibernation?: true;
+      proof?: {
+        at: string;
+        revision: number;
+        keys: number;
+        hash: number;
+        seconds: number;
+        witness?: string;
+      };
+      damaged?: {
+        at: string;
+        problem: string;
+      };
+      doubted?: {
+        at: string;
+        problem: string;
+      };
+      mismatch?: {
+        at: string;
+        revision: number;
+        problem: string;
+      };
+      doubtedChanges?: Array<{
+        after: number;
+        to: number;
+        at: string;
+        problem: string;
+      }>;
+      damagedSegments?: Array<{
+        key: string;
+        at: string;
+        problem: string;
+      }>;
+      expiresAt: string | null;
+    };
+  };
+  Team: {
+    name: string;
+    prefix: string;
+    limits: {
+      tenants?: number;
+      vcpu?: number;
+      storageGiB?: number;
+      largestSize?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      fewestMembers?: 1 | 3 | 5;
+      volume?: "ebs" | "ephemeral";
+      longestRetentionDays?: number;
+      longestPauseHours?: number;
+    };
+    defaults?: {
+      members?: 1 | 3 | 5;
+      size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      storageGiB?: number;
+      quotaMiB?: number;
+      deletionProtection?: boolean;
+      recovery?: "auto" | "approve";
+      monthlyBackups?: number;
+      maintenanceWindow?: {
+        days: Array<"mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun">;
+        start: string;
+        minutes: number;
+      };
+    };
+    labels: Record<string, string>;
+    alertTopicArn?: string;
+    usage: {
+      tenants: number;
+      vcpu: number;
+      storageGiB: number;
+      largestSize: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge" | null;
+    };
+    cost: {
+      usdPerMonth: number;
+      region: string;
+      pricesAsOf: string;
+    };
+    tenants: Array<{
+      tenantId: string;
+      vcpu: number;
+      storageGiB: number;
+      size: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      usdPerMonth: number;
+    }>;
+    unreadable: Array<string>;
+  };
+  Usage: {
+    tenantId: string;
+    id: string;
+    team: string | null;
+    labels: Record<string, string>;
+    deletedAt: string | null;
+    since: string;
+    until: string;
+    hours: number;
+    unknownHours: number;
+    memberHours: number;
+    vcpuHours: number;
+    memoryGiBHours: number;
+    storageGiBHours: number;
+    usd: number;
+  };
+  FleetPatch: {
+    rolloutId: string;
+    recordVersion: number;
+    version: string;
+    taskDefinitions?: Record<string, {
+      ebs: string;
+      ephemeral: string;
+    }>;
+    state: "running" | "stopped" | "done";
+    requestedBy: string;
+    createdAt: string;
+    updatedAt: string;
+    canary: Array<string>;
+    bakeMinutes: number;
+    fast?: true;
+    ignoreWindows?: true;
+    automatic?: {
+      beginsAt: string;
+    };
+    wave: number;
+    reached: string;
+    patching: Array<{
+      tenantId: string;
+      since: string;
+    }>;
+    held: Array<{
+      tenantId: string;
+      since: string;
+      reason: string;
+    }>;
+    patchedInWave: number;
+    patched: number;
+    passedOver: number;
+    bakingSince?: string;
+    stopped?: {
+      at: string;
+      by: string;
+      reason: string;
+    };
+    events: Array<{
+      at: string;
+      message: string;
+    }>;
+  };
+  FleetPatchAnswer: {
+    rollout: Schemas['FleetPatch'];
+  };
+  Zone: {
+    zone: string;
+    state: "outage" | "evacuating" | "open";
+    since: string | null;
+    by: string | null;
+    reason: string | null;
+    until: string | null;
+    failed: number;
+    confirmed: number;
+  };
+  TenantAndOperation: {
+    tenant: Schemas['Tenant'];
+    operation: Schemas['Operation'];
+  };
+  Problem: {
+    type: string;
+    title: string;
+    status: number;
+    detail: string;
+    code: string;
+    problems?: Array<{
+      field: string;
+      message: string;
+    }>;
+    movedTo?: {
+      tenantId: string;
+      id: string;
+      url: string;
+      region: string;
+    };
+    subject?: string;
+    asOf?: string;
+    requestId: string;
+  };
+  GatewayError: {
+    message: string;
+  };
+  DryRun: {
+    changes: Array<{
+      tenantId: string;
+      refusal?: Schemas['Problem'];
+      movedTo?: {
+        tenantId: string;
+        id: string;
+        url: string;
+        region: string;
+      };
+    }>;
+    sum: {
+      tenants: number;
+      teams: Array<{
+        name: string;
+        tenants: number;
+        vcpu: number;
+        storageGiB: number;
+      }>;
+    };
+  };
+  StackResources: {
+    stackResources: Array<{
+      resource: string;
+      role: string;
+      adopted: boolean;
+      retained: boolean;
+    }>;
+  };
+  OperationAccepted: {
+    operation: Schemas['Operation'];
+  };
+  TenantPage: {
+    items: Array<Schemas['Tenant']>;
+    cursor?: string;
+    unreadable?: Array<{
+      tenantId: string;
+      problem: string;
+    }>;
+  };
+  OperationPage: {
+    items: Array<Schemas['Operation']>;
+    cursor?: string;
+  };
+  TimelinePage: {
+    items: Array<Schemas['TimelineEvent']>;
+    cursor?: string;
+  };
+  AvailabilityPage: {
+    items: Array<Schemas['Availability']>;
+    cursor?: string;
+    unreadable?: Array<{
+      tenantId: string;
+      problem: string;
+    }>;
+  };
+  LogPage: {
+    items: Array<Schemas['LogLine']>;
+    cursor?: string;
+    members: Array<{
+      name: string;
+      current: boolean;
+    }>;
+  };
+  MemberMetricsPage: {
+    items: Array<{
+      at: string;
+      member: string;
+      reads: number;
+      writes: number;
+      requestP50Ms?: number;
+      requestP99Ms?: number;
+      syncP99Ms?: number;
+      watchers: number;
+      leases?: number;
+      leaderChanges: number;
+    }>;
+    cursor?: string;
+  };
+  MigrationAttempt: {
+    tenant: Schemas['Tenant'];
+    upload: Schemas['Upload'];
+  };
+  ExportedCa: {
+    ca: string;
+  };
+  MoveCertificate: {
+    certificate: string;
+    caBundle: string;
+  };
+  Acknowledgement: {
+    acknowledged: Array<{
+      id: number;
+      discarded: {
+        extent: "nothing" | "known" | "unknown";
+        afterRevision: number;
+        lastRevision: number;
+        revisions: number;
+        since: string | null;
+        until: string;
+      };
+      message: string;
+    }>;
+  };
+  DeletedTenantPage: {
+    items: Array<{
+      tenantId: string;
+      id: string;
+      team: string | null;
+      isNameInUse: boolean;
+      deletedAt: string;
+      keptUntil: string;
+      snapshots: number;
+      keptSnapshots: number;
+      bytes: number;
+      usdPerMonth: number;
+      purgedAt: string | null;
+      erasedAt: string | null;
+    }>;
+    cursor?: string;
+    unreadable?: Array<{
+      tenantId: string;
+      problem: string;
+    }>;
+  };
   Lives: {
     items: Array<{
       id: string;
@@ -1732,154 +2169,6 @@ export interface Schemas {
         }>;
       }>;
     }>;
-  };
-  DeletedTenantPage: {
-    items: Array<{
-      tenantId: string;
-      id: string;
-      team: string | null;
-      isNameInUse: boolean;
-      deletedAt: string;
-      keptUntil: string;
-      snapshots: number;
-      keptSnapshots: number;
-      bytes: number;
-      usdPerMonth: number;
-      purgedAt: string | null;
-      erasedAt: string | null;
-    }>;
-    cursor?: string;
-    unreadable?: Array<{
-      tenantId: string;
-      problem: string;
-    }>;
-  };
-  Connection: {
-    tenantId: string;
-    endpoints: Array<string>;
-    dnsName: string;
-    caBundle: string;
-    clusterId: string;
-  };
-  Credentials: {
-    user: string;
-    certificate: string;
-    caBundle: string;
-    privateKey?: string;
-    notAfter: string;
-  };
-  CredentialsList: {
-    certificates: Array<{
-      serialNumber: string;
-      user: string;
-      issuedAt: string;
-      notAfter: string;
-      requestedBy: string;
-      commonName?: false;
-      series?: string;
-      pending?: true;
-      holders?: Array<string>;
-      dismissed?: true;
-      withdrawn: boolean;
-    }>;
-    total: number;
-    unlistedUntil?: string;
-  };
-  UserList: {
-    auth: "on" | "off";
-    isApplied: boolean;
-    users: Array<{
-      name: string;
-      read: Array<string>;
-      write: Array<string>;
-      existsInEtcd: boolean;
-      passwordSalt: string | null;
-    }>;
-  };
-  Dismissal: {
-    dismissed: Array<string>;
-  };
-  Withdrawal: {
-    tenant: Schemas['Tenant'];
-    operation: Schemas['Operation'];
-    certificates: Array<{
-      serialNumber: string;
-      user: string;
-      notAfter: string;
-    }>;
-    unlistedUntil: string | null;
-  };
-  Upload: {
-    bucket: string;
-    key: string;
-    credentials: {
-      accessKeyId: string;
-      secretAccessKey: string;
-      sessionToken: string;
-      expiration: string;
-    };
-  };
-  MigrationAttempt: {
-    tenant: Schemas['Tenant'];
-    upload: Schemas['Upload'];
-  };
-  ExportedCa: {
-    ca: string;
-  };
-  MoveCertificate: {
-    certificate: string;
-    caBundle: string;
-  };
-  Download: {
-    bucket: string;
-    pin: {
-      from: string;
-      bucket?: string;
-      backupId: string;
-      uploaded?: true;
-      incarnation: number;
-      key: string;
-      sha256: string;
-      bytes: number;
-      revision: number;
-      bumpRevision?: number;
-      etcdVersion: string;
-      deltas?: string;
-      except?: Array<string>;
-      segments: number;
-      segmentBytes: number;
-      until?: {
-        revision?: number;
-        at?: string;
-      };
-      users?: {
-        backupId: string;
-        key: string;
-        sha256: string;
-        bytes: number;
-      };
-      endLeases?: true;
-      expectedRevision: number;
-      doubt?: string;
-      contentAt: string;
-    };
-    gap: {
-      from: number;
-      to: number;
-    } | null;
-    behind: {
-      revisions: number;
-      isLowerBound?: true;
-      seconds: number;
-      at: string;
-      answered: boolean;
-    } | null;
-    credentials: {
-      accessKeyId: string;
-      secretAccessKey: string;
-      sessionToken: string;
-      expiration: string;
-    };
   };
   DataAccess: {
     bucket: string;
@@ -2018,150 +2307,32 @@ export interface Schemas {
       };
     }>;
   };
+  SlowRequestPage: {
+    items: Array<{
+      at: string;
+      member: string;
+      kind: string;
+      key: string | null;
+      rangeEnd: string | null;
+      client: string;
+      durationMs: number;
+      responseBytes: number;
+    }>;
+    cursor?: string;
+  };
   UndoEvent: {
     message: string;
   };
-  Tunnel: {
-    dnsName: string;
-    port: number;
-  };
-  Availability: {
-    tenantId: string;
-    since: string;
-    until: string;
-    readyShare: number | null;
-    readyShareRange: {
-      least: number;
-      most: number;
-    } | null;
-    degradedSeconds: number;
-    deletedAt?: string;
-    seconds: {
-      ready: number;
-      down: number;
-      unknown: number;
-      excluded: number;
-    };
-    outageCount: number;
-    outages: Array<{
-      from: string;
-      to: string;
-      seconds: number;
-      isOngoing: boolean;
-      isPlanned: boolean;
-      reason: string;
-      message: string;
-      discarded: Array<{
-        extent: "nothing" | "known" | "unknown";
-        afterRevision: number;
-        lastRevision: number;
-        revisions: number;
-        since: string | null;
-        until: string;
-      }>;
+  UserList: {
+    auth: "on" | "off";
+    isApplied: boolean;
+    users: Array<{
+      name: string;
+      read: Array<string>;
+      write: Array<string>;
+      existsInEtcd: boolean;
+      passwordSalt: string | null;
     }>;
-    degraded: Array<{
-      from: string;
-      to: string;
-      seconds: number;
-    }>;
-    unknown: Array<{
-      from: string;
-      to: string;
-      seconds: number;
-    }>;
-    excluded: Array<{
-      from: string;
-      to: string;
-      seconds: number;
-    }>;
-    isTruncated: boolean;
-  };
-  AvailabilityPage: {
-    items: Array<Schemas['Availability']>;
-    cursor?: string;
-    unreadable?: Array<{
-      tenantId: string;
-      problem: string;
-    }>;
-  };
-  Acknowledgement: {
-    acknowledged: Array<{
-      id: number;
-      discarded: {
-        extent: "nothing" | "known" | "unknown";
-        afterRevision: number;
-        lastRevision: number;
-        revisions: number;
-        since: string | null;
-        until: string;
-      };
-      message: string;
-    }>;
-  };
-  KeptBackup: {
-    backup: {
-      backupId: string;
-      tenantId: string;
-      incarnation: number;
-      key: string;
-      sha256: string;
-      bytes: number;
-      revision: number;
-      bumpRevision?: number;
-      madeOf?: {
-        tenantId: string;
-        incarnation: number;
-        bucket?: string;
-        endLeases?: true;
-        revision: number;
-      };
-      etcdVersion: string;
-      member: string;
-      reason: "scheduled" | "on-demand" | "before-step" | "before-delete" | "hibernate" | "new-chain" | "replacement" | "users-changed" | "long-history" | "beginning";
-      startedAt: string;
-      contentAt: string;
-      endedAt: string;
-      kept?: {
-        name?: string;
-        until: string;
-        at: string;
-      };
-      beforeHibernation?: true;
-      proof?: {
-        at: string;
-        revision: number;
-        keys: number;
-        hash: number;
-        seconds: number;
-        witness?: string;
-      };
-      damaged?: {
-        at: string;
-        problem: string;
-      };
-      doubted?: {
-        at: string;
-        problem: string;
-      };
-      mismatch?: {
-        at: string;
-        revision: number;
-        problem: string;
-      };
-      doubtedChanges?: Array<{
-        after: number;
-        to: number;
-        at: string;
-        problem: string;
-      }>;
-      damagedSegments?: Array<{
-        key: string;
-        at: string;
-        problem: string;
-      }>;
-      expiresAt: string | null;
-    };
   };
   RenewalState: {
     caBundle: string;
@@ -2172,6 +2343,47 @@ export interface Schemas {
     serialNumber: string;
     isInUse: boolean;
     holder?: string;
+  };
+  CredentialsList: {
+    certificates: Array<{
+      serialNumber: string;
+      user: string;
+      issuedAt: string;
+      notAfter: string;
+      requestedBy: string;
+      commonName?: false;
+      series?: string;
+      pending?: true;
+      holders?: Array<string>;
+      dismissed?: true;
+      withdrawn: boolean;
+    }>;
+    total: number;
+    unlistedUntil?: string;
+  };
+  Withdrawal: {
+    tenant: Schemas['Tenant'];
+    operation: Schemas['Operation'];
+    certificates: Array<{
+      serialNumber: string;
+      user: string;
+      notAfter: string;
+    }>;
+    unlistedUntil: string | null;
+  };
+  Dismissal: {
+    dismissed: Array<string>;
+  };
+  Connection: {
+    tenantId: string;
+    endpoints: Array<string>;
+    dnsName: string;
+    caBundle: string;
+    clusterId: string;
+  };
+  Tunnel: {
+    dnsName: string;
+    port: number;
   };
   Versions: {
     release?: string;
@@ -2193,73 +2405,8 @@ export interface Schemas {
       size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
     };
   };
-  Team: {
-    name: string;
-    prefix: string;
-    limits: {
-      tenants?: number;
-      vcpu?: number;
-      storageGiB?: number;
-      largestSize?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
-      fewestMembers?: 1 | 3 | 5;
-      volume?: "ebs" | "ephemeral";
-      longestRetentionDays?: number;
-      longestPauseHours?: number;
-    };
-    defaults?: {
-      members?: 1 | 3 | 5;
-      size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
-      storageGiB?: number;
-      quotaMiB?: number;
-      deletionProtection?: boolean;
-      recovery?: "auto" | "approve";
-      monthlyBackups?: number;
-      maintenanceWindow?: {
-        days: Array<"mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun">;
-        start: string;
-        minutes: number;
-      };
-    };
-    labels: Record<string, string>;
-    alertTopicArn?: string;
-    usage: {
-      tenants: number;
-      vcpu: number;
-      storageGiB: number;
-      largestSize: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge" | null;
-    };
-    cost: {
-      usdPerMonth: number;
-      region: string;
-      pricesAsOf: string;
-    };
-    tenants: Array<{
-      tenantId: string;
-      vcpu: number;
-      storageGiB: number;
-      size: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
-      usdPerMonth: number;
-    }>;
-    unreadable: Array<string>;
-  };
   TeamList: {
     items: Array<Schemas['Team']>;
-  };
-  Usage: {
-    tenantId: string;
-    id: string;
-    team: string | null;
-    labels: Record<string, string>;
-    deletedAt: string | null;
-    since: string;
-    until: string;
-    hours: number;
-    unknownHours: number;
-    memberHours: number;
-    vcpuHours: number;
-    memoryGiBHours: number;
-    storageGiBHours: number;
-    usd: number;
   };
   UsagePage: {
     items: Array<Schemas['Usage']>;
@@ -2279,53 +2426,6 @@ export interface Schemas {
       maxTenantsPerCell: number;
       closed?: true;
     }>;
-  };
-  FleetPatch: {
-    rolloutId: string;
-    recordVersion: number;
-    version: string;
-    taskDefinitions?: Record<string, {
-      ebs: string;
-      ephemeral: string;
-    }>;
-    state: "running" | "stopped" | "done";
-    requestedBy: string;
-    createdAt: string;
-    updatedAt: string;
-    canary: Array<string>;
-    bakeMinutes: number;
-    fast?: true;
-    ignoreWindows?: true;
-    automatic?: {
-      beginsAt: string;
-    };
-    wave: number;
-    reached: string;
-    patching: Array<{
-      tenantId: string;
-      since: string;
-    }>;
-    held: Array<{
-      tenantId: string;
-      since: string;
-      reason: string;
-    }>;
-    patchedInWave: number;
-    patched: number;
-    passedOver: number;
-    bakingSince?: string;
-    stopped?: {
-      at: string;
-      by: string;
-      reason: string;
-    };
-    events: Array<{
-      at: string;
-      message: string;
-    }>;
-  };
-  FleetPatchAnswer: {
-    rollout: Schemas['FleetPatch'];
   };
   FleetPatchPreview: {
     items: Array<{
@@ -2366,85 +2466,8 @@ export interface Schemas {
       cell: string;
     }>;
   };
-  Zone: {
-    zone: string;
-    state: "outage" | "evacuating" | "open";
-    since: string | null;
-    by: string | null;
-    reason: string | null;
-    until: string | null;
-    failed: number;
-    confirmed: number;
-  };
   ZoneList: {
     items: Array<Schemas['Zone']>;
-  };
-  TenantAndOperation: {
-    tenant: Schemas['Tenant'];
-    operation: Schemas['Operation'];
-  };
-  OperationAccepted: {
-    operation: Schemas['Operation'];
-  };
-  TenantPage: {
-    items: Array<Schemas['Tenant']>;
-    cursor?: string;
-    unreadable?: Array<{
-      tenantId: string;
-      problem: string;
-    }>;
-  };
-  OperationPage: {
-    items: Array<Schemas['Operation']>;
-    cursor?: string;
-  };
-  TimelinePage: {
-    items: Array<Schemas['TimelineEvent']>;
-    cursor?: string;
-  };
-  LogPage: {
-    items: Array<Schemas['LogLine']>;
-    cursor?: string;
-    members: Array<{
-      name: string;
-      current: boolean;
-    }>;
-  };
-  MemberMetricsPage: {
-    items: Array<{
-      at: string;
-      member: string;
-      reads: number;
-      writes: number;
-      requestP50Ms?: number;
-      requestP99Ms?: number;
-      syncP99Ms?: number;
-      watchers: number;
-      leases?: number;
-      leaderChanges: number;
-    }>;
-    cursor?: string;
-  };
-  SlowRequestPage: {
-    items: Array<{
-      at: string;
-      member: string;
-      kind: string;
-      key: string | null;
-      rangeEnd: string | null;
-      client: string;
-      durationMs: number;
-      responseBytes: number;
-    }>;
-    cursor?: string;
-  };
-  StackResources: {
-    stackResources: Array<{
-      resource: string;
-      role: string;
-      adopted: boolean;
-      retained: boolean;
-    }>;
   };
   NamePage: {
     items: Array<string>;
@@ -2507,28 +2530,5 @@ export interface Schemas {
     };
     tenant: Schemas['Tenant'] | null;
     operation: Schemas['Operation'] | null;
-  };
-  Problem: {
-    type: string;
-    title: string;
-    status: number;
-    detail: string;
-    code: string;
-    problems?: Array<{
-      field: string;
-      message: string;
-    }>;
-    movedTo?: {
-      tenantId: string;
-      id: string;
-      url: string;
-      region: string;
-    };
-    subject?: string;
-    asOf?: string;
-    requestId: string;
-  };
-  GatewayError: {
-    message: string;
   };
 }

@@ -38,6 +38,8 @@ export interface Endpoint<P = unknown, Q = unknown, B = unknown> {
   /** With parameters in braces, e.g. `/v1/tenants/{tenantId}`. */
   readonly path: string;
   readonly operationId: string;
+  /** In the OpenAPI document and the typed client. @default the `operationId` with `Request` or `Response` */
+  readonly schemaNames?: { readonly request?: string; readonly response?: string };
   readonly access: RouteAccess<TeamRoute>;
   readonly summary: string;
   readonly description?: string;

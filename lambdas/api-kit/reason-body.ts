@@ -9,7 +9,7 @@ export const reasonBodySchema = z.strictObject({ reason: reasonSchema });
  * For an operation that replaces members. `fast` removes old members without waiting for clients to discover the new
  * ones.
  */
-export const replaceBodySchema = reasonBodySchema.extend({ fast: z.boolean().optional() });
+const replaceBodySchema = reasonBodySchema.extend({ fast: z.boolean().optional() });
 
 export const reasonBody = plainBody(reasonBodySchema, true);
 export const replaceBody = plainBody(replaceBodySchema, true);

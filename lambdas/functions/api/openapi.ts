@@ -1,106 +1,36 @@
 import * as z from 'zod';
-import { connectionSchema } from '../../../contracts/api/connection/connection.ts';
 import { releaseHeader } from '../../../contracts/api/release-header.ts';
 import { ulidSchema } from '../../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
 import type { Endpoint } from '../../api-kit/endpoint.ts';
 import { logLineSchema } from '../../api-kit/log-line.ts';
 import { problemSchema } from '../../api-kit/problem.ts';
-import { reasonBodySchema, replaceBodySchema } from '../../api-kit/reason-body.ts';
+import { reasonBodySchema } from '../../api-kit/reason-body.ts';
 import { acceptanceSchema } from '../../api-kit/requests-document.ts';
 import {
   credentialsAnswerSchema,
   fleetPatchAnswerSchema,
-  fleetSchema,
-  operationAnswerSchema,
-  operationPageSchema,
   tenantAnswerSchema,
-  tenantPageSchema,
-  timelinePageSchema,
-  versionsSchema,
 } from '../../api-kit/schemas.ts';
 import { memberDocumentSchema, tenantDocumentSchema } from '../../api-kit/tenant-document.ts';
-import { zoneListSchema } from '../../features/1-cluster/zones/routes.ts';
 import { zoneDocumentSchema } from '../../features/1-cluster/zones/zone-document.ts';
-import { backupListSchema, takeBackupBodySchema } from '../../features/2-records/backup/routes/backups.ts';
+import { backupListSchema } from '../../features/2-records/backup/routes/backups.ts';
 import { keepBodySchema, keptAnswerSchema } from '../../features/2-records/backup/routes/keep.ts';
-import { acceptBodySchema } from '../../features/2-records/certificates/routes/accept-credentials.ts';
-import { credentialsBodySchema } from '../../features/2-records/certificates/routes/credentials.ts';
-import {
-  dismissAnswerSchema,
-  dismissBodySchema,
-} from '../../features/2-records/certificates/routes/dismiss.ts';
-import { credentialsListSchema } from '../../features/2-records/certificates/routes/list-credentials.ts';
-import { revokeAnswerSchema, revokeBodySchema } from '../../features/2-records/certificates/routes/revoke.ts';
-import { rotateCaBodySchema } from '../../features/2-records/certificates/routes/rotate-ca.ts';
-import {
-  certificateUseBodySchema,
-  certificateUseSchema,
-  renewalStateSchema,
-  userCertificateBodySchema,
-} from '../../features/2-records/certificates/routes/user-certificate.ts';
-import { queueDocumentSchema } from '../../features/3-maintenance/repair/queue-document.ts';
-import { deletedTenantPageSchema } from '../../features/4-lifecycle/deletion/routes/list-deleted.ts';
-import { approveBodySchema } from '../../features/4-lifecycle/handover/routes/approve-recovery.ts';
-import {
-  attemptAnswerSchema,
-  attemptBodySchema,
-  cancelBodySchema,
-  copyBodySchema,
-} from '../../features/4-lifecycle/migration/routes/attempts.ts';
-import { departureBodySchema } from '../../features/4-lifecycle/migration/routes/departure.ts';
-import {
-  finishBodySchema,
-  prepareBodySchema,
-} from '../../features/4-lifecycle/migration/routes/migration.ts';
-import {
-  failoverAnswerSchema,
-  failoverBodySchema,
-} from '../../features/4-lifecycle/rebuild/routes/failover.ts';
-import { namePageSchema, rebuildBodySchema } from '../../features/4-lifecycle/rebuild/routes/rebuild.ts';
-import { rebuildReportSchema } from '../../features/4-lifecycle/rebuild/wire.ts';
 import {
   downloadAnswerSchema,
   downloadBodySchema,
 } from '../../features/4-lifecycle/restore/routes/downloads.ts';
-import { livesSchema } from '../../features/4-lifecycle/restore/routes/former-tenants.ts';
 import { restoreAnswerSchema, restoreBodySchema } from '../../features/4-lifecycle/restore/routes/restore.ts';
-import { sourceListSchema, sourcePageSchema } from '../../features/4-lifecycle/restore/routes/sources.ts';
-import { uploadAnswerSchema, uploadBodySchema } from '../../features/4-lifecycle/restore/routes/uploads.ts';
+import { uploadAnswerSchema } from '../../features/4-lifecycle/restore/routes/uploads.ts';
 import { availabilitySchema } from '../../features/5-oversight/availability/report.ts';
-import { availabilityPageSchema } from '../../features/5-oversight/availability/routes.ts';
-import { tunnelAnswerSchema, tunnelBodySchema } from '../../features/5-oversight/connection/routes/tunnel.ts';
 import { rolloutSchema } from '../../features/5-oversight/fleet/rollout.ts';
-import { fleetPatchBodySchema } from '../../features/5-oversight/fleet/routes/fleet-patch.ts';
-import { previewPageSchema } from '../../features/5-oversight/fleet/routes/preview.ts';
-import { dataAnswerSchema, dataBodySchema } from '../../features/5-oversight/insights/routes/data.ts';
-import { logPageSchema } from '../../features/5-oversight/insights/routes/logs.ts';
-import { memberMetricsPageSchema } from '../../features/5-oversight/insights/routes/member-metrics.ts';
-import { slowRequestPageSchema } from '../../features/5-oversight/insights/routes/slow-requests.ts';
-import { undoAnswerSchema, undoBodySchema } from '../../features/5-oversight/insights/routes/undo.ts';
-import {
-  acknowledgeAnswerSchema,
-  acknowledgeBodySchema,
-} from '../../features/5-oversight/monitoring/routes.ts';
-import { teamDocumentSchema, teamListSchema } from '../../features/5-oversight/teams/document.ts';
-import { usagePageSchema } from '../../features/5-oversight/usage/routes/list-usage.ts';
+import { teamDocumentSchema } from '../../features/5-oversight/teams/document.ts';
 import { usageSchema } from '../../features/5-oversight/usage/routes/report.ts';
 import { operationSchema, timelineEventSchema } from '../../model/operation.ts';
 import { conditionSchema } from '../../model/record/condition.ts';
 import { idempotencyKeySchema } from './input.ts';
-import {
-  arrivalBodySchema,
-  caTransferSchema,
-  moveCertificateBodySchema,
-  moveCertificateSchema,
-  returnBodySchema,
-} from './routes/arrival.ts';
-import { dryRunAnswerSchema, dryRunBodySchema } from './routes/dry-run.ts';
 import { endpoints } from './routes/index.ts';
 import { patchBodySchema } from './routes/label-changes.ts';
-import { putBodySchema } from './routes/put-body.ts';
-import { stackResourcesAnswerSchema, stackResourcesBodySchema } from './routes/stack-resources.ts';
-import { usersBodySchema, usersListSchema } from './routes/users.ts';
 
 /**
  * API Gateway's own error, `{"message": …}`, for a request that is unsigned, unauthorized or throttled, or whose
@@ -110,7 +40,10 @@ import { usersBodySchema, usersListSchema } from './routes/users.ts';
 const gatewayErrorSchema = z.looseObject({ message: z.string() });
 const gatewayRefuses: readonly number[] = [401, 403, 413, 429, 500, 503];
 
-/** OpenAPI 3.1 uses JSON Schema 2020-12, which zod generates, so the document matches the validation. */
+/**
+ * The schemas that several routes or other schemas use. OpenAPI 3.1 uses JSON Schema 2020-12, which zod generates, so the
+ * document matches the validation.
+ */
 const answers = {
   Tenant: tenantDocumentSchema,
   TenantSpec: tenantSpecSchema,
@@ -119,98 +52,29 @@ const answers = {
   Acceptance: acceptanceSchema,
   Operation: operationSchema,
   Restore: restoreAnswerSchema,
-  DryRun: dryRunAnswerSchema,
   TimelineEvent: timelineEventSchema,
   LogLine: logLineSchema,
   BackupList: backupListSchema,
-  Lives: livesSchema,
-  DeletedTenantPage: deletedTenantPageSchema,
-  Connection: connectionSchema,
   Credentials: credentialsAnswerSchema,
-  CredentialsList: credentialsListSchema,
-  UserList: usersListSchema,
-  Dismissal: dismissAnswerSchema,
-  Withdrawal: revokeAnswerSchema,
   Upload: uploadAnswerSchema,
-  MigrationAttempt: attemptAnswerSchema,
-  ExportedCa: caTransferSchema,
-  MoveCertificate: moveCertificateSchema,
   Download: downloadAnswerSchema,
-  DataAccess: dataAnswerSchema,
-  UndoEvent: undoAnswerSchema,
-  Tunnel: tunnelAnswerSchema,
   Availability: availabilitySchema,
-  AvailabilityPage: availabilityPageSchema,
-  Acknowledgement: acknowledgeAnswerSchema,
   KeptBackup: keptAnswerSchema,
-  RenewalState: renewalStateSchema,
-  CertificateUse: certificateUseSchema,
-  Versions: versionsSchema,
   Team: teamDocumentSchema,
-  TeamList: teamListSchema,
   Usage: usageSchema,
-  UsagePage: usagePageSchema,
-  Fleet: fleetSchema,
   FleetPatch: rolloutSchema,
   FleetPatchAnswer: fleetPatchAnswerSchema,
-  FleetPatchPreview: previewPageSchema,
-  Queue: queueDocumentSchema,
   Zone: zoneDocumentSchema,
-  ZoneList: zoneListSchema,
   TenantAndOperation: tenantAnswerSchema,
-  OperationAccepted: operationAnswerSchema,
-  TenantPage: tenantPageSchema,
-  OperationPage: operationPageSchema,
-  TimelinePage: timelinePageSchema,
-  LogPage: logPageSchema,
-  MemberMetricsPage: memberMetricsPageSchema,
-  SlowRequestPage: slowRequestPageSchema,
-  StackResources: stackResourcesAnswerSchema,
-  NamePage: namePageSchema,
-  RebuildReport: rebuildReportSchema,
-  SourceList: sourceListSchema,
-  SourcePage: sourcePageSchema,
-  Failover: failoverAnswerSchema,
   Problem: problemSchema,
   GatewayError: gatewayErrorSchema,
 };
 const bodies = {
   TenantRequest: patchBodySchema,
-  CreateRequest: putBodySchema,
-  DryRunRequest: dryRunBodySchema,
-  StackResourcesRequest: stackResourcesBodySchema,
-  UploadRequest: uploadBodySchema,
-  MigrationAttemptRequest: attemptBodySchema,
-  MigrationCopyRequest: copyBodySchema,
-  MigrationCancelRequest: cancelBodySchema,
-  MigrationFinishRequest: finishBodySchema,
-  MigrationPrepareRequest: prepareBodySchema,
-  ArrivalRequest: arrivalBodySchema,
-  DepartureRequest: departureBodySchema,
   DownloadRequest: downloadBodySchema,
-  DataAccessRequest: dataBodySchema,
-  UndoRequest: undoBodySchema,
-  TunnelRequest: tunnelBodySchema,
-  CredentialsRequest: credentialsBodySchema,
-  UsersRequest: usersBodySchema,
-  AcceptRequest: acceptBodySchema,
-  DismissRequest: dismissBodySchema,
-  WithdrawRequest: revokeBodySchema,
-  AcknowledgeRequest: acknowledgeBodySchema,
-  BackupRequest: takeBackupBodySchema,
   KeepRequest: keepBodySchema,
-  UserCertificateRequest: userCertificateBodySchema,
-  CertificateUseRequest: certificateUseBodySchema,
-  MoveCertificateRequest: moveCertificateBodySchema,
-  ReturnCertificatesRequest: returnBodySchema,
-  ApproveRequest: approveBodySchema,
   ReasonRequest: reasonBodySchema,
-  ReplaceRequest: replaceBodySchema,
-  RotateRequest: rotateCaBodySchema,
   RestoreRequest: restoreBodySchema,
-  FleetPatchRequest: fleetPatchBodySchema,
-  RebuildRequest: rebuildBodySchema,
-  FailoverRequest: failoverBodySchema,
 };
 
 const securitySchemes = {
@@ -258,7 +122,7 @@ const inline = (schema: z.ZodType): JsonSchema =>
 
 type Named = Record<string, z.ZodType>;
 
-/** The schemas of the routes. One that is not listed above is named after its first route. */
+/** The schemas of the routes. One that is not listed above gets its name from its route. */
 function schemasOf(routes: readonly Endpoint[]): { readonly input: Named; readonly output: Named } {
   const schemas: { input: Named; output: Named } = { input: { ...bodies }, output: { ...answers } };
   const add = (named: Named, id: string, schema: z.ZodType) => {
@@ -271,8 +135,9 @@ function schemasOf(routes: readonly Endpoint[]): { readonly input: Named; readon
   };
   for (const route of routes) {
     const name = route.operationId[0]!.toUpperCase() + route.operationId.slice(1);
-    if (route.body) add(schemas.input, `${name}Request`, route.body.schema);
-    for (const { schema } of Object.values(route.answers)) add(schemas.output, `${name}Response`, schema);
+    if (route.body) add(schemas.input, route.schemaNames?.request ?? `${name}Request`, route.body.schema);
+    for (const { schema } of Object.values(route.answers))
+      add(schemas.output, route.schemaNames?.response ?? `${name}Response`, schema);
   }
   return schemas;
 }

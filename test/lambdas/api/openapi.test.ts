@@ -38,6 +38,7 @@ test('the schemas of a new route are named after it, and take no name that is in
   const route = {
     ...endpoints[0]!,
     operationId: 'addNote',
+    schemaNames: {},
     body: plainBody(schema.strict()),
     answers: { 200: { description: 'The note', schema } },
   };
@@ -46,5 +47,7 @@ test('the schemas of a new route are named after it, and take no name that is in
     expect(components.schemas[name]).toMatchObject({ required: ['text'] });
     expect(JSON.stringify(paths)).toContain(`#/components/schemas/${name}`);
   }
+  const renamed = openApiDocument([{ ...route, schemaNames: { response: 'Note' } }]);
+  expect(renamed.components.schemas.Note).toEqual(components.schemas.AddNoteResponse);
   expect(() => openApiDocument([{ ...route, operationId: 'restore' }])).toThrow('named RestoreRequest');
 });

@@ -21,7 +21,7 @@ const path = '/v1/fleet/zones';
 /** The sweep of any cell may save the closure at the same time, so each try reads it again. */
 const saveTries = 8;
 
-export const zoneListSchema = z.strictObject({ items: z.array(zoneDocumentSchema) });
+const zoneListSchema = z.strictObject({ items: z.array(zoneDocumentSchema) });
 
 /** A closed zone is included even if no cell uses it any more, so that it can be resumed. */
 function zoneNames({ cells }: ApiDeps, closure: ZoneClosure | undefined): string[] {
@@ -33,6 +33,7 @@ export const listZones = endpoint({
   method: 'get',
   path,
   operationId: 'listZones',
+  schemaNames: { response: 'ZoneList' },
   access: { role: 'viewer', scope: 'deployment' },
   summary: 'List the Availability Zones with their states and failures',
   description:

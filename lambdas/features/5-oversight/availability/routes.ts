@@ -18,7 +18,7 @@ const time = z.iso
   .optional();
 const periodQuery = z.strictObject({ since: time, until: time });
 
-export const availabilityPageSchema = pageOf(availabilitySchema).extend({
+const availabilityPageSchema = pageOf(availabilitySchema).extend({
   unreadable: tenantPageSchema.shape.unreadable,
 });
 
@@ -46,6 +46,7 @@ export const listAvailability = endpoint({
   method: 'get',
   path: '/v1/availability',
   operationId: 'listAvailability',
+  schemaNames: { response: 'AvailabilityPage' },
   access: {
     role: 'viewer',
     scope: 'filtered',

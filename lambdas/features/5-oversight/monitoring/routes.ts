@@ -7,7 +7,7 @@ import { changeTenant } from '../../../api-kit/tenant-access.ts';
 import type { WriteLoss } from '../../../model/record/health.ts';
 import { lossDocument, lossDocumentSchema, lossesOf, withoutLosses } from '../../1-cluster/health/losses.ts';
 
-export const acknowledgeBodySchema = z.strictObject({
+const acknowledgeBodySchema = z.strictObject({
   id: z
     .int()
     .min(1)
@@ -16,12 +16,13 @@ export const acknowledgeBodySchema = z.strictObject({
   reason: reasonSchema,
 });
 
-export const acknowledgeAnswerSchema = z.strictObject({ acknowledged: z.array(lossDocumentSchema) });
+const acknowledgeAnswerSchema = z.strictObject({ acknowledged: z.array(lossDocumentSchema) });
 
 export const acknowledgeLosses = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/losses/acknowledge',
   operationId: 'acknowledgeLosses',
+  schemaNames: { request: 'AcknowledgeRequest', response: 'Acknowledgement' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Acknowledge that a recovery has lost writes',
   description:

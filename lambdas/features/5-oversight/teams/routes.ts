@@ -16,6 +16,7 @@ export const listTeams = endpoint({
   method: 'get',
   path: '/v1/teams',
   operationId: 'listTeams',
+  schemaNames: { response: 'TeamList' },
   access: { role: 'viewer', scope: 'filtered', forTeam: { operationId: 'getTeam' } },
   summary: 'List the teams with their limits, usage and estimated cost',
   description:

@@ -36,7 +36,7 @@ import { createTenant } from './put-tenant.ts';
 
 // A CA key gives more than root's access to the data. So these routes lie outside the tenant's path, like a failover's.
 
-export const caTransferSchema = z.strictObject({
+const caTransferSchema = z.strictObject({
   /** The CA with its private key, the revocation list and the list of client certificates. The format is not public. */
   ca: z.string(),
 });
@@ -45,6 +45,7 @@ export const exportCa = endpoint({
   method: 'post',
   path: '/v1/moves/{tenantId}/ca',
   operationId: 'exportCa',
+  schemaNames: { response: 'ExportedCa' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: "Get a tenant's CA, with its private key, for a move",
   description: 'The timeline records the caller.',
@@ -64,8 +65,8 @@ export const exportCa = endpoint({
   },
 });
 
-export const moveCertificateBodySchema = z.strictObject({ csr: z.string().max(16_384) });
-export const moveCertificateSchema = credentialsAnswerSchema.pick({ certificate: true, caBundle: true });
+const moveCertificateBodySchema = z.strictObject({ csr: z.string().max(16_384) });
+const moveCertificateSchema = credentialsAnswerSchema.pick({ certificate: true, caBundle: true });
 
 /** Longer than a command runs. */
 const moveCertificateSeconds = 12 * 3_600;
@@ -74,6 +75,7 @@ export const issueForMove = endpoint({
   method: 'post',
   path: '/v1/moves/{tenantId}/credentials',
   operationId: 'issueForMove',
+  schemaNames: { request: 'MoveCertificateRequest', response: 'MoveCertificate' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Issue a certificate for root with which a move reaches the old tenant',
   description:
@@ -105,7 +107,7 @@ export const issueForMove = endpoint({
   },
 });
 
-export const returnBodySchema = caTransferSchema.extend({});
+const returnBodySchema = caTransferSchema.extend({});
 
 export const returnCertificates = endpoint({
   method: 'put',
@@ -156,7 +158,7 @@ function requireTransfer(ca: string): Transfer {
   throw new InvalidRequestError(`The CA ${message}.`, [{ field: 'ca', message }]);
 }
 
-export const arrivalBodySchema = caTransferSchema.extend({
+const arrivalBodySchema = caTransferSchema.extend({
   oldTenant: oldTenantSchema,
   /** As for `putTenant`. These three fields are used only if the tenant does not exist yet. */
   spec: specInputSchema.optional(),
@@ -171,6 +173,7 @@ export const putArrival = endpoint({
   method: 'put',
   path: '/v1/moves/{tenantId}/arrival',
   operationId: 'putArrival',
+  schemaNames: { request: 'ArrivalRequest' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Create the new tenant of a move',
   description:

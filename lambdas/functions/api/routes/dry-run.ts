@@ -44,7 +44,7 @@ const bodyWith = (spec: z.ZodType) =>
     earlier: sumSchema.optional().describe('The `sum` of the previous answer, to continue a longer list.'),
   });
 
-export const dryRunBodySchema = bodyWith(specInputSchema);
+const dryRunBodySchema = bodyWith(specInputSchema);
 
 /** A mistake in one spec is the refusal of that change, and not of the whole request. */
 const withUncheckedSpecs = bodyWith(z.record(z.string(), z.unknown()));
@@ -61,12 +61,13 @@ const verdictSchema = z.strictObject({
     .describe('For a new tenant: the last tenant of this name has moved there.'),
 });
 
-export const dryRunAnswerSchema = z.strictObject({ changes: z.array(verdictSchema), sum: sumSchema });
+const dryRunAnswerSchema = z.strictObject({ changes: z.array(verdictSchema), sum: sumSchema });
 
 export const dryRun = endpoint({
   method: 'post',
   path: '/v1/dry-run',
   operationId: 'dryRun',
+  schemaNames: { response: 'DryRun' },
   access: {
     role: 'viewer',
     scope: 'filtered',

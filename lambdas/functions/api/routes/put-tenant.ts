@@ -43,6 +43,7 @@ export const putTenant = endpoint({
   method: 'put',
   path: '/v1/tenants/{tenantId}',
   operationId: 'putTenant',
+  schemaNames: { request: 'CreateRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Create a tenant, or change an existing one to this spec',
   description:

@@ -24,6 +24,7 @@ export const listTenants = endpoint({
   method: 'get',
   path: '/v1/tenants',
   operationId: 'listTenants',
+  schemaNames: { response: 'TenantPage' },
   access: {
     role: 'viewer',
     scope: 'filtered',

@@ -11,17 +11,18 @@ import {
   stackResourcesSchema,
 } from '../../../model/record/stack-resource.ts';
 
-export const stackResourcesBodySchema = z.strictObject({
+const stackResourcesBodySchema = z.strictObject({
   add: stackResourceSchema.optional(),
   remove: stackResourceSchema.shape.resource.optional(),
 });
 
-export const stackResourcesAnswerSchema = z.strictObject({ stackResources: stackResourcesSchema });
+const stackResourcesAnswerSchema = z.strictObject({ stackResources: stackResourcesSchema });
 
 export const patchStackResources = endpoint({
   method: 'patch',
   path: '/v1/tenants/{tenantId}/stack-resources',
   operationId: 'patchStackResources',
+  schemaNames: { request: 'StackResourcesRequest', response: 'StackResources' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Record which CloudFormation resources manage a tenant',
   description:

@@ -33,7 +33,7 @@ const path = '/v1/tenants/{tenantId}/users';
 /** The version, the cost and the salt of a bcrypt hash. */
 const saltLength = 29;
 
-export const usersListSchema = z.strictObject({
+const usersListSchema = z.strictObject({
   auth: z.enum(['on', 'off']),
   isApplied: z
     .boolean()
@@ -58,6 +58,7 @@ export const getUsers = endpoint({
   method: 'get',
   path,
   operationId: 'getUsers',
+  schemaNames: { response: 'UserList' },
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'List the etcd users of the spec',
   description: 'The list has neither root nor the users that were made in etcd itself.',
@@ -78,7 +79,7 @@ const userChangeSchema = permissionsSchema.extend({
   passwordHash: passwordHashSchema.optional().describe('A new password, as a bcrypt hash.'),
 });
 
-export const usersBodySchema = z.strictObject({
+const usersBodySchema = z.strictObject({
   users: z
     .record(managedUserSchema, userChangeSchema.nullable())
     .refine((users) => Object.keys(users).length > 0, 'must name at least one user'),
@@ -88,6 +89,7 @@ export const changeUsers = endpoint({
   method: 'patch',
   path,
   operationId: 'changeUsers',
+  schemaNames: { request: 'UsersRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Add, change or remove individual etcd users',
   description:

@@ -7,6 +7,7 @@ export const getVersions = endpoint({
   method: 'get',
   path: '/v1/versions',
   operationId: 'getVersions',
+  schemaNames: { response: 'Versions' },
   access: { role: 'viewer', scope: 'none' },
   summary: 'List the etcd versions that this deployment offers, and its release',
   answers: { 200: { description: 'Offered and refused versions', schema: versionsSchema } },

@@ -136,12 +136,13 @@ function streamOf(tenant: TenantRecord | undefined, period: Restorable | undefin
   return { rpoSeconds: seconds, rpoAt: at, holder, trouble: trouble ?? shipper.problem ?? loss };
 }
 
-export const takeBackupBodySchema = z.strictObject({ keep: keepBodySchema.optional() });
+const takeBackupBodySchema = z.strictObject({ keep: keepBodySchema.optional() });
 
 export const takeBackup = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/backups',
   operationId: 'takeBackup',
+  schemaNames: { request: 'BackupRequest' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Take a full snapshot now',
   description:

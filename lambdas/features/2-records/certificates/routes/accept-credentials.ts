@@ -12,7 +12,7 @@ import type { Pki } from '../../../../model/record/certificates.ts';
 import { addUserOf, awaitUserOf } from '../../../1-cluster/users/routes/first-certificate.ts';
 import { pkiOf, requireIssuers, signedFor } from './credentials.ts';
 
-export const acceptBodySchema = z.strictObject({
+const acceptBodySchema = z.strictObject({
   /** The tenant that issued it. */
   issuedFor: tenantIdSchema,
   /**
@@ -27,6 +27,7 @@ export const acceptCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/accept',
   operationId: 'acceptCredentials',
+  schemaNames: { request: 'AcceptRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: "Accept another tenant's client certificate",
   description:

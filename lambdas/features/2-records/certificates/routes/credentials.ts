@@ -50,6 +50,7 @@ export const postCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials',
   operationId: 'issueCredentials',
+  schemaNames: { request: 'CredentialsRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Issue a client certificate',
   description:

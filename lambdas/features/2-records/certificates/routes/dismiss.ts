@@ -9,7 +9,7 @@ import { clientCaId, isWatched } from '../expiry.ts';
 import { clientsOf } from '../sweep.ts';
 import { noteExpiries } from './credentials.ts';
 
-export const dismissBodySchema = z
+const dismissBodySchema = z
   .strictObject({
     /** The serial number of a certificate, or the `id` of an entry of the tenant's `expiring`. */
     id: z.string().max(64).optional(),
@@ -18,7 +18,7 @@ export const dismissBodySchema = z
   })
   .refine(({ id, user }) => (id === undefined) !== (user === undefined), 'must have one of id and user');
 
-export const dismissAnswerSchema = z.strictObject({
+const dismissAnswerSchema = z.strictObject({
   /** The ids of the certificates and CAs that no longer cause a warning. */
   dismissed: z.array(z.string()),
 });
@@ -27,6 +27,7 @@ export const dismissCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/dismiss',
   operationId: 'dismissCredentials',
+  schemaNames: { request: 'DismissRequest', response: 'Dismissal' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Dismiss the expiry warning of a client certificate or a client CA',
   description:

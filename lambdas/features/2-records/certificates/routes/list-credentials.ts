@@ -11,7 +11,7 @@ import { clientsOf } from '../sweep.ts';
 
 const maxListed = 1_000;
 
-export const credentialsListSchema = z.strictObject({
+const credentialsListSchema = z.strictObject({
   /**
    * The newest 1000 unexpired client certificates of the CAs that the tenant trusts. Certificates issued before the
    * control plane kept this list are missing.
@@ -43,6 +43,7 @@ export const listCredentials = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/credentials',
   operationId: 'listCredentials',
+  schemaNames: { response: 'CredentialsList' },
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'List unexpired client certificates, newest first',
   description:

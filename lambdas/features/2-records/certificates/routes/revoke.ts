@@ -31,7 +31,7 @@ import { clientsOf } from '../sweep.ts';
 import { noteExpiries } from './credentials.ts';
 import { lostUntil } from './list-credentials.ts';
 
-export const revokeBodySchema = z
+const revokeBodySchema = z
   .strictObject({
     /** In hex, as shown by `GET credentials` and the timeline. */
     serialNumber: serialNumberSchema.optional(),
@@ -51,7 +51,7 @@ type Body = z.infer<typeof revokeBodySchema>;
 
 const body = plainBody(revokeBodySchema);
 
-export const revokeAnswerSchema = tenantAnswerSchema.extend({
+const revokeAnswerSchema = tenantAnswerSchema.extend({
   /** The certificates that the request is about. */
   certificates: z.array(
     z.strictObject({ serialNumber: serialNumberSchema, user: z.string(), notAfter: isoTimeSchema }),
@@ -69,6 +69,7 @@ export const revokeCredentials = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/withdraw',
   operationId: 'withdrawCredentials',
+  schemaNames: { request: 'WithdrawRequest', response: 'Withdrawal' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Revoke client certificates',
   description:

@@ -24,7 +24,7 @@ import { clientsOf } from '../sweep.ts';
 import { finishedRollover } from './finish-rotation.ts';
 import { lostUntil } from './list-credentials.ts';
 
-export const rotateCaBodySchema = z
+const rotateCaBodySchema = z
   .strictObject({
     /** Does not wait for existing client certificates to expire. Use it if the CA key may be compromised. */
     retireOldNow: z.boolean().default(false),
@@ -55,6 +55,7 @@ export const rotateCa = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/ca/rotate',
   operationId: 'rotateCertificateAuthority',
+  schemaNames: { request: 'RotateRequest' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Rotate the certificate authority (CA)',
   description:

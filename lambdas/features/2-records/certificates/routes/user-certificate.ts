@@ -35,7 +35,7 @@ const params = z.strictObject({
 /** IAM cannot limit the lifetime, because it does not see the body. */
 const longestSeconds = 30 * 86_400;
 
-export const userCertificateBodySchema = z.strictObject({
+const userCertificateBodySchema = z.strictObject({
   csr: z.string().max(8192).describe('PKCS#10 in PEM. Only its key is used.'),
   commonName: credentialsBodySchema.shape.commonName,
   ttlSeconds: credentialsBodySchema.shape.ttlSeconds.unwrap().default(7 * 86_400),
@@ -44,7 +44,7 @@ export const userCertificateBodySchema = z.strictObject({
     .describe("The serial number of the user's certificate that this one replaces."),
 });
 
-export const renewalStateSchema = z.strictObject({
+const renewalStateSchema = z.strictObject({
   caBundle: z.string(),
   signer: z.string().describe('The CA that signs client certificates now, in PEM.'),
   isRevoked: z.boolean().describe('Whether the certificate with this `serialNumber` is revoked.'),
@@ -54,6 +54,7 @@ export const getRenewalState = endpoint({
   method: 'get',
   path,
   operationId: 'getRenewalState',
+  schemaNames: { response: 'RenewalState' },
   access: { role: 'renewer', scope: 'tenant' },
   summary: "Get what decides whether a user's certificate needs an early renewal",
   params,
@@ -74,6 +75,7 @@ export const issueUserCertificate = endpoint({
   method: 'post',
   path,
   operationId: 'issueUserCertificate',
+  schemaNames: { request: 'UserCertificateRequest' },
   access: { role: 'renewer', scope: 'tenant' },
   summary: 'Issue or renew a client certificate for the user in the path',
   description:
@@ -128,7 +130,7 @@ export const issueUserCertificate = endpoint({
   },
 });
 
-export const certificateUseSchema = z.strictObject({
+const certificateUseSchema = z.strictObject({
   serialNumber: serialNumberSchema,
   isInUse: z.boolean().describe('False until the client has loaded the certificate.'),
   holder: z
@@ -139,12 +141,13 @@ export const certificateUseSchema = z.strictObject({
 });
 
 /** A copy, because the OpenAPI document lists the request and the answer under separate names. */
-export const certificateUseBodySchema = certificateUseSchema.extend({});
+const certificateUseBodySchema = certificateUseSchema.extend({});
 
 export const reportCertificateUse = endpoint({
   method: 'put',
   path,
   operationId: 'reportCertificateUse',
+  schemaNames: { request: 'CertificateUseRequest', response: 'CertificateUse' },
   access: { role: 'renewer', scope: 'tenant' },
   summary: 'Report whether a client uses a certificate of the user in the path',
   description:

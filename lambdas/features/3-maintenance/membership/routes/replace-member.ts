@@ -16,6 +16,7 @@ export const replaceMember = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/members/{member}/replace',
   operationId: 'replaceMember',
+  schemaNames: { request: 'ReplaceRequest' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Replace one member',
   description:

@@ -7,6 +7,7 @@ export const getQueue = endpoint({
   method: 'get',
   path: '/v1/fleet/queue',
   operationId: 'getQueue',
+  schemaNames: { response: 'Queue' },
   access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the repairs and planned work that wait for their turn, with estimates',
   description:

@@ -28,6 +28,7 @@ export const deleteTenant = endpoint({
   method: 'delete',
   path: '/v1/tenants/{tenantId}',
   operationId: 'deleteTenant',
+  schemaNames: { response: 'OperationAccepted' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Delete a tenant and its cluster',
   description:

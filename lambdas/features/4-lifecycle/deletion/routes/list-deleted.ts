@@ -32,7 +32,7 @@ const deletedTenantSchema = z.strictObject({
   erasedAt: isoTimeSchema.nullable().describe('When `nanny purge` observed that none of its data is left.'),
 });
 
-export const deletedTenantPageSchema = pageOf(deletedTenantSchema).extend({
+const deletedTenantPageSchema = pageOf(deletedTenantSchema).extend({
   unreadable: tenantPageSchema.shape.unreadable,
 });
 
@@ -40,6 +40,7 @@ export const listDeletedTenants = endpoint({
   method: 'get',
   path: '/v1/lives',
   operationId: 'listDeletedTenants',
+  schemaNames: { response: 'DeletedTenantPage' },
   access: {
     role: 'owner',
     scope: 'filtered',

@@ -10,7 +10,7 @@ import { handoverOf, type Question } from '../../../../model/record/handover.ts'
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { isOfferId, type Offer, offerOf, questionOf, withApproval } from '../approval.ts';
 
-export const approveBodySchema = z.strictObject({
+const approveBodySchema = z.strictObject({
   /** `question.id` or `offer.id` of the tenant. Without it, the approval counts only if no other question was asked before this one. */
   question: z.string().trim().toLowerCase().min(1).max(32).optional(),
 });
@@ -19,6 +19,7 @@ export const approveRecovery = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/recovery/approve',
   operationId: 'approveRecovery',
+  schemaNames: { request: 'ApproveRequest' },
   access: { role: 'operator', scope: 'tenant' },
   summary: 'Approve a pending recovery',
   description:

@@ -48,7 +48,7 @@ const common = {
   refusals: migrationRefusals,
 } as const;
 
-export const attemptBodySchema = z.strictObject({
+const attemptBodySchema = z.strictObject({
   kind: attemptSchema.shape.kind,
   /** The attempt fails unless it has ended after this time. The credentials of its upload last an hour. */
   limitSeconds: z.int().min(1).max(3_600),
@@ -56,7 +56,7 @@ export const attemptBodySchema = z.strictObject({
   sourceIsStopped: z.boolean().default(false),
 });
 
-export const attemptAnswerSchema = z.strictObject({
+const attemptAnswerSchema = z.strictObject({
   tenant: tenantDocumentSchema,
   upload: uploadAnswerSchema,
 });
@@ -65,6 +65,7 @@ export const beginAttempt = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/migration/attempts',
   operationId: 'beginMigrationAttempt',
+  schemaNames: { request: 'MigrationAttemptRequest', response: 'MigrationAttempt' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Begin a rehearsal or the cutover of a migration',
   description:
@@ -143,7 +144,7 @@ function requireState(attempt: Attempt, state: Attempt['state'], now: Date): voi
   if (now >= new Date(deadline)) throw new ApiError('conflict', `The time limit ended at ${deadline}.`);
 }
 
-export const copyBodySchema = snapshotSchema.pick({ sha256: true, bytes: true }).extend({
+const copyBodySchema = snapshotSchema.pick({ sha256: true, bytes: true }).extend({
   expected: fingerprintSchema,
   /** The caller has added this time to the remaining TTL of every lease in the copy. */
   graceSeconds: z
@@ -156,6 +157,7 @@ export const restoreCopy = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/migration/attempts/{attempt}/copy',
   operationId: 'restoreMigrationCopy',
+  schemaNames: { request: 'MigrationCopyRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Start the waiting members from the uploaded copy',
   description:
@@ -217,7 +219,7 @@ export const commitAttempt = endpoint({
   },
 });
 
-export const cancelBodySchema = z.strictObject({
+const cancelBodySchema = z.strictObject({
   reason: z.string().min(1).max(500),
   /** The source accepts writes again. */
   fenceIsLifted: z.boolean().default(false),
@@ -227,6 +229,7 @@ export const cancelAttempt = endpoint({
   ...common,
   path: '/v1/tenants/{tenantId}/migration/attempts/{attempt}/cancel',
   operationId: 'cancelMigrationAttempt',
+  schemaNames: { request: 'MigrationCancelRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Give up a rehearsal or a cutover',
   description:

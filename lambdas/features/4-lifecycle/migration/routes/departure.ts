@@ -20,7 +20,7 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withDeparture } from '../departure.ts';
 import { migrationAnswers, migrationRefusals } from './migration.ts';
 
-export const departureBodySchema = departureSchema.extend({
+const departureBodySchema = departureSchema.extend({
   state: departureSchema.shape.state.exclude(['stopped']),
   /** The id of the old tenant. */
   id: ulidSchema,
@@ -32,6 +32,7 @@ export const putDeparture = endpoint({
   method: 'put',
   path: '/v1/moves/{tenantId}/departure',
   operationId: 'putDeparture',
+  schemaNames: { request: 'DepartureRequest' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Record a stage of a move on the old tenant',
   description:

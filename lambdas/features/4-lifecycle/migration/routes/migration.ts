@@ -68,12 +68,13 @@ export function requireMigrating(tenant: TenantRecord): void {
   throw new ApiError('conflict', `The cutover of "${tenant.tenantId}" is already committed.`);
 }
 
-export const prepareBodySchema = z.strictObject({ identity: sourceIdentitySchema.optional() });
+const prepareBodySchema = z.strictObject({ identity: sourceIdentitySchema.optional() });
 
 export const prepareMigration = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/migration/prepare',
   operationId: 'prepareMigration',
+  schemaNames: { request: 'MigrationPrepareRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Keep the members of a migration waiting',
   description: `Members wait for ${waitingHours} more hours. If they have been stopped, new ones are launched. \`identity\` replaces what is recorded about the source.`,
@@ -89,7 +90,7 @@ export const prepareMigration = endpoint({
   },
 });
 
-export const finishBodySchema = z.strictObject({
+const finishBodySchema = z.strictObject({
   /**
    * `unchanged` and `unchecked` end the migration. `changed` only records that the source has taken writes, and
    * `unfenced` that it would accept them. Both page.
@@ -105,6 +106,7 @@ export const finishMigration = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/migration/finish',
   operationId: 'finishMigration',
+  schemaNames: { request: 'MigrationFinishRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Record the end of a migration',
   description:

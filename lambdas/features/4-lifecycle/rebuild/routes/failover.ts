@@ -52,7 +52,7 @@ import { acceptSuspectSchema, requestedTargetOf } from '../../restore/routes/res
 import { withSource } from '../../restore/routes/sources.ts';
 import { estimateFailover } from '../plan/failover.ts';
 
-export const failoverBodySchema = z.strictObject({
+const failoverBodySchema = z.strictObject({
   to: restoreBodySchema.shape.to.default('newest'),
   /** Creates an independent clone with this name and a new CA. The old cluster may keep running. */
   into: tenantIdSchema.optional(),
@@ -79,7 +79,7 @@ const body: BodyReader<Body> = {
   },
 };
 
-export const failoverAnswerSchema = z.strictObject({
+const failoverAnswerSchema = z.strictObject({
   estimate: failoverEstimateSchema,
   /** The old cluster has saved changes within the last minute. */
   oldClusterActive: z.boolean(),
@@ -99,6 +99,7 @@ export const restoreFromSource = endpoint({
   method: 'post',
   path: '/v1/sources/{bucket}/tenants/{tenantId}/restore',
   operationId: 'restoreFromSource',
+  schemaNames: { request: 'FailoverRequest', response: 'Failover' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: "Restore a tenant from another deployment's bucket",
   description:

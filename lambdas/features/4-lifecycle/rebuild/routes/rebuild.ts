@@ -9,13 +9,14 @@ import { pageOf, pageQuery } from '../../../../api-kit/schemas.ts';
 import { cellOf, unknownTenant } from '../../../../api-kit/tenant-access.ts';
 import { rebuildReportSchema } from '../wire.ts';
 
-export const namePageSchema = pageOf(tenantIdSchema);
-export const rebuildBodySchema = z.strictObject({ dryRun: z.boolean().default(false) });
+const namePageSchema = pageOf(tenantIdSchema);
+const rebuildBodySchema = z.strictObject({ dryRun: z.boolean().default(false) });
 
 export const listDescribed = endpoint({
   method: 'get',
   path: '/v1/rebuild',
   operationId: 'listDescribedTenants',
+  schemaNames: { response: 'NamePage' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'List the tenants that have a descriptor in the backup bucket',
   description: 'The list does not depend on the table. It includes deleted tenants.',
@@ -33,6 +34,7 @@ export const rebuildTenant = endpoint({
   method: 'post',
   path: '/v1/rebuild/{tenantId}',
   operationId: 'rebuildTenant',
+  schemaNames: { request: 'RebuildRequest', response: 'RebuildReport' },
   access: { role: 'administrator', scope: 'deployment' },
   summary:
     "Compare a tenant's items in the table with the bucket and its running tasks, and repair the items",

@@ -14,7 +14,7 @@ import { requireCloneName } from './clone-name.ts';
 import { type CloneSource, deletedParams, deletedTenant } from './deleted-tenant.ts';
 import { type RestoreBody, restore, restoreAnswers, restoreBody } from './restore.ts';
 
-export const livesSchema = z.strictObject({
+const livesSchema = z.strictObject({
   /** Newest first. */
   items: z.array(
     z.strictObject({
@@ -36,6 +36,7 @@ export const listLives = endpoint({
   method: 'get',
   path: '/v1/lives/{tenantId}',
   operationId: 'listLives',
+  schemaNames: { response: 'Lives' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'List the current and deleted tenants of this name, newest first, with their backups',
   description:

@@ -30,16 +30,17 @@ export const sourceTenantSchema = z.strictObject({
   kept: z.array(z.strictObject({ backup: z.string(), until: isoTimeSchema })),
 });
 
-export const sourcePageSchema = pageOf(sourceTenantSchema).extend({
+const sourcePageSchema = pageOf(sourceTenantSchema).extend({
   unreadable: z.array(z.strictObject({ tenantId: z.string(), problem: z.string() })),
 });
 
-export const sourceListSchema = z.strictObject({ items: z.array(bucketNameSchema) });
+const sourceListSchema = z.strictObject({ items: z.array(bucketNameSchema) });
 
 export const listSources = endpoint({
   method: 'get',
   path: '/v1/sources',
   operationId: 'listSources',
+  schemaNames: { response: 'SourceList' },
   access: { role: 'administrator', scope: 'deployment' },
   summary:
     'List the buckets of other deployments that this one may restore from (the setting restoreSources)',
@@ -52,6 +53,7 @@ export const listSourceTenants = endpoint({
   method: 'get',
   path: '/v1/sources/{bucket}/tenants',
   operationId: 'listSourceTenants',
+  schemaNames: { response: 'SourcePage' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: "List the tenants in another deployment's bucket",
   params: z.strictObject({ bucket: bucketNameSchema }),

@@ -13,7 +13,7 @@ import { previewTeamLimits } from '../../../../api-kit/team-limits.ts';
 import { teamOf } from '../../../../model/team.ts';
 import { ownUpload, snapshotSchema, specFor } from './import-snapshot.ts';
 
-export const uploadBodySchema = specBodySchema.omit({ fast: true }).extend({
+const uploadBodySchema = specBodySchema.omit({ fast: true }).extend({
   ...snapshotSchema.pick({ bytes: true, etcdVersion: true }).shape,
   /** The key from an earlier response. Renews its credentials if they expire before the upload finishes. */
   key: z.string().optional(),
@@ -46,6 +46,7 @@ export const grantUpload = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/uploads',
   operationId: 'grantUpload',
+  schemaNames: { request: 'UploadRequest' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Get a location to upload the etcd snapshot of a new tenant',
   description:

@@ -22,6 +22,7 @@ export const getConnection = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/connection',
   operationId: 'getConnection',
+  schemaNames: { response: 'Connection' },
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'Get the connection details for clients',
   description:

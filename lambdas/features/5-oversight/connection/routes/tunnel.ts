@@ -6,7 +6,7 @@ import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { connectionOf } from './connection.ts';
 
-export const tunnelBodySchema = z.strictObject({
+const tunnelBodySchema = z.strictObject({
   /** The instance that relays the tunnel: `i-…` for EC2, or `mi-…` for your own machine managed by SSM. */
   via: z
     .string()
@@ -16,7 +16,7 @@ export const tunnelBodySchema = z.strictObject({
   http: z.boolean().optional(),
 });
 
-export const tunnelAnswerSchema = z.strictObject({
+const tunnelAnswerSchema = z.strictObject({
   /** Resolves in the VPC, always to the current members. */
   dnsName: z.string(),
   port: z.int(),
@@ -28,6 +28,7 @@ export const openTunnel = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/tunnel',
   operationId: 'openTunnel',
+  schemaNames: { request: 'TunnelRequest', response: 'Tunnel' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Get the target of a tunnel to the tenant',
   description:

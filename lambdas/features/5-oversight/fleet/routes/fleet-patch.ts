@@ -16,7 +16,7 @@ import { versionText, wantedBy } from './wanted.ts';
 
 const path = '/v1/fleet/patch';
 
-export const fleetPatchBodySchema = z.strictObject({
+const fleetPatchBodySchema = z.strictObject({
   version: z.string().describe(versionText),
   /** Tenants that go first, in this order. */
   canary: z.array(tenantIdSchema).max(50).optional(),
@@ -35,6 +35,7 @@ export const postFleetPatch = endpoint({
   method: 'post',
   path,
   operationId: 'patchFleet',
+  schemaNames: { request: 'FleetPatchRequest' },
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Roll out a patch release to all tenants on its minor version, in waves',
   description:

@@ -6,6 +6,7 @@ export const getFleet = endpoint({
   method: 'get',
   path: '/v1/fleet',
   operationId: 'getFleet',
+  schemaNames: { response: 'Fleet' },
   access: { role: 'viewer', scope: 'deployment' },
   summary: 'Get the capacity and usage of the deployment and its cells',
   answers: { 200: { description: 'The fleet', schema: fleetSchema } },

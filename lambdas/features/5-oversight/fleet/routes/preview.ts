@@ -22,7 +22,7 @@ const forecastSchema = z.strictObject({
 });
 type Forecast = Pick<z.infer<typeof forecastSchema>, 'action' | 'reason'>;
 
-export const previewPageSchema = tenantPageSchema.extend({
+const previewPageSchema = tenantPageSchema.extend({
   items: z.array(forecastSchema),
   version: z.string().describe('The exact version that the fleet patch would roll out.'),
   blockedBy: z
@@ -35,6 +35,7 @@ export const previewFleetPatch = endpoint({
   method: 'get',
   path: '/v1/fleet/patch/preview',
   operationId: 'previewFleetPatch',
+  schemaNames: { response: 'FleetPatchPreview' },
   access: { role: 'viewer', scope: 'deployment' },
   summary: 'List the tenants that a fleet patch would patch, hold or skip',
   description:

@@ -32,7 +32,7 @@ import { memberCopySchema, requireCopies } from './member-copies.ts';
 import { requireUsableNewest } from './newest-state.ts';
 import { awaitOvertakenDeltas } from './overtaken-deltas.ts';
 
-export const dataBodySchema = z.strictObject({
+const dataBodySchema = z.strictObject({
   /** The command that reads the data, for the timeline. */
   purpose: z.enum(['top', 'history', 'diff', 'undo', 'compare']),
   /** Points to resolve as a restore does, the earlier one first: `newest`, a revision or a time. */
@@ -42,7 +42,7 @@ export const dataBodySchema = z.strictObject({
   untilRevision: z.int().min(1).optional(),
 });
 
-export const dataAnswerSchema = z.strictObject({
+const dataAnswerSchema = z.strictObject({
   bucket: z.string(),
   now: isoTimeSchema,
   /** The start of the point-in-time window. */
@@ -86,6 +86,7 @@ export const readData = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/data',
   operationId: 'readData',
+  schemaNames: { request: 'DataAccessRequest', response: 'DataAccess' },
   access: { role: 'owner', scope: 'tenant' },
   summary: "Get read-only credentials for the tenant's keys, values and their history",
   description:

@@ -23,7 +23,7 @@ const logsQuery = z.strictObject({
   cursor: cursorParameter,
 });
 
-export const logPageSchema = pageOf(logLineSchema).extend({
+const logPageSchema = pageOf(logLineSchema).extend({
   members: z
     .array(z.strictObject({ name: z.string(), current: z.boolean() }))
     .describe('The members whose logs can be requested.'),
@@ -35,6 +35,7 @@ export const getLogs = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/logs',
   operationId: 'getLogs',
+  schemaNames: { response: 'LogPage' },
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'Log lines of etcd and the nanny',
   description:

@@ -26,7 +26,7 @@ const sampleSchema = z.strictObject({
   ...memberMetricsSchema.shape,
 });
 
-export const memberMetricsPageSchema = pageOf(sampleSchema);
+const memberMetricsPageSchema = pageOf(sampleSchema);
 export type MemberMetricsPage = z.infer<typeof memberMetricsPageSchema>;
 export type MemberSample = z.infer<typeof sampleSchema>;
 
@@ -34,6 +34,7 @@ export const getMemberMetrics = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/metrics',
   operationId: 'getMemberMetrics',
+  schemaNames: { response: 'MemberMetricsPage' },
   access: { role: 'viewer', scope: 'tenant' },
   summary: 'Request rates, latencies, watchers, leases and leader changes of each member',
   description: `Oldest first, for the members whose logs are available. ${shortPagesNote}`,

@@ -5,7 +5,7 @@ import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { cursorParameter, readMemberLogs, shortPagesNote, sinceParameter } from './member-logs.ts';
 import { slowRequestMessage, slowRequestOf, slowRequestSchema } from './slow-request.ts';
 
-export const slowRequestPageSchema = pageOf(slowRequestSchema);
+const slowRequestPageSchema = pageOf(slowRequestSchema);
 export type SlowRequestPage = z.infer<typeof slowRequestPageSchema>;
 
 // The response has key names, so the route is below `credentials/data` like the other one that reads tenant data.
@@ -13,6 +13,7 @@ export const listSlowRequests = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/credentials/data/slow-requests',
   operationId: 'listSlowRequests',
+  schemaNames: { response: 'SlowRequestPage' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Requests that took etcd more than 300 ms, with their keys and clients',
   description: `Newest first, from the logs of current and recent members. ${shortPagesNote}`,

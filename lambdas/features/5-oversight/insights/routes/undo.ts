@@ -6,7 +6,7 @@ import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { requireTenant } from '../../../../api-kit/tenant-access.ts';
 
 /** It has no text field, so that key names cannot reach the table. */
-export const undoBodySchema = z.strictObject({
+const undoBodySchema = z.strictObject({
   state: z.enum(['started', 'finished', 'stopped']),
   /** The revision to which the keys are put back. */
   to: z.int().min(1),
@@ -19,12 +19,13 @@ export const undoBodySchema = z.strictObject({
 });
 export type UndoReport = z.infer<typeof undoBodySchema>;
 
-export const undoAnswerSchema = z.strictObject({ message: z.string() });
+const undoAnswerSchema = z.strictObject({ message: z.string() });
 
 export const recordUndo = endpoint({
   method: 'post',
   path: '/v1/tenants/{tenantId}/undo',
   operationId: 'recordUndo',
+  schemaNames: { request: 'UndoRequest', response: 'UndoEvent' },
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Record the start or the end of an undo on the timeline',
   description:

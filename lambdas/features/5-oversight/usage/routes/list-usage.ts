@@ -11,12 +11,13 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { billedOf } from '../history.ts';
 import { lifeWithin, type Period, type Subject, type Usage, usageOf, usageSchema } from './report.ts';
 
-export const usagePageSchema = pageOf(usageSchema).extend({ unreadable: tenantPageSchema.shape.unreadable });
+const usagePageSchema = pageOf(usageSchema).extend({ unreadable: tenantPageSchema.shape.unreadable });
 
 export const listUsage = endpoint({
   method: 'get',
   path: '/v1/usage',
   operationId: 'listUsage',
+  schemaNames: { response: 'UsagePage' },
   access: {
     role: 'viewer',
     scope: 'filtered',
