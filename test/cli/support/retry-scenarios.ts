@@ -201,7 +201,8 @@ export const commandLines: Readonly<Record<string, Prepare | undefined>> = {
   'undo acme --key a --to 2 --dry-run': withBackups,
   'timeline acme': undefined,
   availability: undefined,
-  usage: undefined,
+  // The figures of the current month grow between the two runs.
+  'usage --month last': undefined,
   'availability acme': undefined,
   'acknowledge acme': withLoss,
   'targets acme': undefined,
