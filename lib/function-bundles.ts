@@ -7,7 +7,13 @@ import { buildOrReuseSync, commonSources } from './build-cache.ts';
 /** CommonJS dependencies inside an ESM bundle still call require(). */
 const requireShim = "import{createRequire as __cr}from'node:module';const require=__cr(import.meta.url);";
 
-export const functionSources = [...commonSources, 'client/api', 'lambdas', 'lib/function-bundles.ts'];
+export const functionSources = [
+  ...commonSources,
+  'client/api',
+  'client/generated',
+  'lambdas',
+  'lib/function-bundles.ts',
+];
 
 const bundled = new Map<string, string>();
 

@@ -6,7 +6,15 @@ import { type CdkContext, runSynth } from './run-synth.ts';
 const synthMain = 'local/runtime/synth-main.ts';
 
 /** The sources of the synthesized templates and the bundled functions. */
-export const appSources = [...commonSources, synthMain, 'lib', 'client/api', 'lambdas', 'cdk.json'];
+export const appSources = [
+  ...commonSources,
+  synthMain,
+  'lib',
+  'client/api',
+  'client/generated',
+  'lambdas',
+  'cdk.json',
+];
 export const nannySources = [...commonSources, 'node-image/src', 'node-image/bundle.ts'];
 
 /**
