@@ -2,24 +2,28 @@
 
 export interface Calls {
   putTenant: {
-    input: { tenantId: string; query?: { ifAbsent?: 'true' | 'false'; ifId?: string }; body?: OrText<Schemas['CreateRequest']> };
-    output: Schemas['TenantAndOperation'];
+    input: { tenantId: string; query?: { ifPlan?: string; ifAbsent?: 'true' | 'false'; ifId?: string }; body?: OrText<Schemas['CreateRequest']> };
+    output: Schemas['ChangedTenant'];
   };
   getTenant: {
     input: { tenantId: string; query?: { ifId?: string } };
     output: Schemas['Tenant'];
   };
   patchTenant: {
-    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['TenantRequest']> };
-    output: Schemas['TenantAndOperation'];
+    input: { tenantId: string; query?: { ifPlan?: string; ifId?: string }; body: OrText<Schemas['TenantRequest']> };
+    output: Schemas['ChangedTenant'];
   };
   deleteTenant: {
     input: { tenantId: string; query?: { finalBackup?: 'true' | 'false'; ifId?: string } };
     output: Schemas['OperationAccepted'];
   };
   patchSettings: {
-    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['TenantRequest']> };
-    output: Schemas['TenantAndOperation'];
+    input: { tenantId: string; query?: { ifPlan?: string; ifId?: string }; body: OrText<Schemas['TenantRequest']> };
+    output: Schemas['ChangedTenant'];
+  };
+  planTenant: {
+    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['PlanTenantRequest']> };
+    output: Schemas['Plan'];
   };
   dryRun: {
     input: { body: OrText<Schemas['DryRunRequest']> };
@@ -218,8 +222,8 @@ export interface Calls {
     output: Schemas['UserList'];
   };
   changeUsers: {
-    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['UsersRequest']> };
-    output: Schemas['TenantAndOperation'];
+    input: { tenantId: string; query?: { ifPlan?: string; ifId?: string }; body: OrText<Schemas['UsersRequest']> };
+    output: Schemas['ChangedTenant'];
   };
   rotateCertificateAuthority: {
     input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['RotateRequest']> };
@@ -589,11 +593,68 @@ export interface Schemas {
       bytes: number;
     };
   };
+  PlanTenantRequest: {
+    action: "declare" | "create" | "change" | "users";
+    spec?: {
+      members?: 1 | 3 | 5;
+      version?: string;
+      size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      storageGiB?: number;
+      volume?: "ebs" | "ephemeral";
+      quotaMiB?: number;
+      autoCompaction?: {
+        mode: "off";
+      } | {
+        mode: "periodic";
+        retentionMinutes: number;
+      } | {
+        mode: "revision";
+        retentionRevisions: number;
+      };
+      maxRequestKiB?: number;
+      maxTxnOps?: number;
+      grpc?: "shared" | "native";
+      dnsNames?: Array<string>;
+      clientCas?: Array<string>;
+      deletionProtection?: boolean;
+      recovery?: "auto" | "approve";
+      quorumLossConfirmSeconds?: number;
+      unreachableSeconds?: number;
+      zoneOutageHoldMinutes?: number;
+      clientRefreshSeconds?: number;
+      backup?: {
+        intervalMinutes?: number;
+        pointInTimeHours?: number;
+        drillHours?: number;
+      };
+      monthlyBackups?: number;
+      maintenanceWindow?: {
+        days: Array<"mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun">;
+        start: string;
+        minutes: number;
+      } | null;
+      autoscale?: {
+        min: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+        max: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
+      } | null;
+      autoQuotaMiB?: number | null;
+      labels?: Record<string, string> | null;
+      auth?: "on" | "off";
+      users?: Record<string, {
+        read?: Array<string>;
+        write?: Array<string>;
+      }>;
+    };
+    labelChanges?: Record<string, string | null>;
+    users?: Record<string, {
+      read?: Array<string>;
+      write?: Array<string>;
+    } | null>;
+  };
   DryRunRequest: {
     changes: Array<{
-      tenantId: string;
-      action: "create" | "change";
-      spec: {
+      action: "declare" | "create" | "change" | "users";
+      spec?: {
         members?: 1 | 3 | 5;
         version?: string;
         size?: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge";
@@ -643,6 +704,12 @@ export interface Schemas {
           write?: Array<string>;
         }>;
       };
+      labelChanges?: Record<string, string | null>;
+      users?: Record<string, {
+        read?: Array<string>;
+        write?: Array<string>;
+      } | null>;
+      tenantId: string;
       laterSpec?: {
         members?: 1 | 3 | 5;
         version?: string;
@@ -1953,6 +2020,37 @@ export interface Schemas {
     tenant: Schemas['Tenant'];
     operation: Schemas['Operation'];
   };
+  ChangedTenant: {
+    tenant: Schemas['Tenant'];
+    operation: Schemas['Operation'];
+    effects: Array<Schemas['Effect']>;
+  };
+  Plan: {
+    action: "create" | "change" | "none";
+    changes: Array<{
+      field: string;
+      from?: unknown;
+      to: unknown;
+      when: "now" | "operation" | "window" | "wake";
+      notBefore?: string;
+    }>;
+    kept: Array<{
+      field: string;
+      declared: unknown;
+      value: unknown;
+      cause: "repair" | "autoscale" | "fleet-patch";
+    }>;
+    effects: Array<Schemas['Effect']>;
+    requests: Array<{
+      spec: Record<string, unknown>;
+      ifPlan: string;
+    }>;
+  };
+  Effect: {
+    code: "opens-access" | "removes-access" | "loses-data" | "interrupts-clients" | "raises-price";
+    message: string;
+    needsConfirmation: boolean;
+  };
   Problem: {
     type: string;
     title: string;
@@ -1980,6 +2078,7 @@ export interface Schemas {
     changes: Array<{
       tenantId: string;
       refusal?: Schemas['Problem'];
+      plan?: Schemas['Plan'];
       movedTo?: {
         tenantId: string;
         id: string;

@@ -13,11 +13,12 @@ export interface Shape {
 }
 
 export const shapes: Readonly<Record<keyof Calls, Shape>> = {
-  putTenant: {"method":"PUT","path":"/v1/tenants/{tenantId}","query":["ifAbsent","ifId"],"body":["spec","fast","snapshot","migrateFrom"]},
+  putTenant: {"method":"PUT","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifAbsent","ifId"],"body":["spec","fast","snapshot","migrateFrom"]},
   getTenant: {"method":"GET","path":"/v1/tenants/{tenantId}","query":["ifId"]},
-  patchTenant: {"method":"PATCH","path":"/v1/tenants/{tenantId}","query":["ifId"],"body":["spec","fast","labelChanges"]},
+  patchTenant: {"method":"PATCH","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifId"],"body":["spec","fast","labelChanges"]},
   deleteTenant: {"method":"DELETE","path":"/v1/tenants/{tenantId}","query":["finalBackup","ifId"]},
-  patchSettings: {"method":"PATCH","path":"/v1/tenants/{tenantId}/settings","query":["ifId"],"body":["spec","fast","labelChanges"]},
+  patchSettings: {"method":"PATCH","path":"/v1/tenants/{tenantId}/settings","query":["ifPlan","ifId"],"body":["spec","fast","labelChanges"]},
+  planTenant: {"method":"POST","path":"/v1/tenants/{tenantId}/plan","query":["ifId"],"body":["action","spec","labelChanges","users"]},
   dryRun: {"method":"POST","path":"/v1/dry-run","query":[],"body":["changes","earlier"]},
   patchStackResources: {"method":"PATCH","path":"/v1/tenants/{tenantId}/stack-resources","query":["ifId"],"body":["add","remove"]},
   listTenants: {"method":"GET","path":"/v1/tenants","query":["limit","cursor"],"items":"items"},
@@ -67,7 +68,7 @@ export const shapes: Readonly<Record<keyof Calls, Shape>> = {
   listSlowRequests: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data/slow-requests","query":["since","cursor","ifId"],"items":"items"},
   recordUndo: {"method":"POST","path":"/v1/tenants/{tenantId}/undo","query":["ifId"],"body":["state","to","asOf","keys","done"]},
   getUsers: {"method":"GET","path":"/v1/tenants/{tenantId}/users","query":["ifId"]},
-  changeUsers: {"method":"PATCH","path":"/v1/tenants/{tenantId}/users","query":["ifId"],"body":["users"]},
+  changeUsers: {"method":"PATCH","path":"/v1/tenants/{tenantId}/users","query":["ifPlan","ifId"],"body":["users"]},
   rotateCertificateAuthority: {"method":"POST","path":"/v1/tenants/{tenantId}/ca/rotate","query":["ifId"],"body":["retireOldNow","finish","reason"]},
   issueCredentials: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials","query":["ifId"],"body":["user","commonName","ttlSeconds","csr","shareable","createUser","permissions","passwordHash"]},
   listCredentials: {"method":"GET","path":"/v1/tenants/{tenantId}/credentials","query":["ifId"],"items":"certificates"},

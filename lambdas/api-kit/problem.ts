@@ -63,6 +63,8 @@ const apiProblems = {
   'version-refused': [409, 'Version refused'],
   'members-unhealthy': [409, 'Members unhealthy'],
   'nothing-to-approve': [409, 'Nothing to approve'],
+  'plan-changed': [409, 'The plan has changed'],
+  'needs-confirmation': [409, 'The change needs a confirmation'],
   'question-changed': [409, 'Question changed'],
   'backups-behind': [409, 'The backups are catching up'],
   'suspect-backup': [409, 'The backup is suspect'],

@@ -31,6 +31,7 @@ import { conditionSchema } from '../../model/record/condition.ts';
 import { idempotencyKeySchema } from './input.ts';
 import { endpoints } from './routes/index.ts';
 import { patchBodySchema } from './routes/label-changes.ts';
+import { changedTenantSchema, effectSchema, planSchema } from './routes/plan-schema.ts';
 
 /**
  * API Gateway's own error, `{"message": …}`, for a request that is unsigned, unauthorized or throttled, or whose
@@ -66,6 +67,9 @@ const answers = {
   FleetPatchAnswer: fleetPatchAnswerSchema,
   Zone: zoneDocumentSchema,
   TenantAndOperation: tenantAnswerSchema,
+  ChangedTenant: changedTenantSchema,
+  Plan: planSchema,
+  Effect: effectSchema,
   Problem: problemSchema,
   GatewayError: gatewayErrorSchema,
 };

@@ -28,6 +28,7 @@ const permitted: Readonly<Record<string, string>> = {
   'POST /v1/tenants/{tenantId}/credentials/users/{user}/certificate': 'rt',
   'PUT /v1/tenants/{tenantId}/credentials/users/{user}/certificate': 'rt',
   'PATCH /v1/tenants/{tenantId}/settings': 'ot',
+  'POST /v1/tenants/{tenantId}/plan': 'vot',
   'POST /v1/tenants/{tenantId}/operations/{operationId}/cancel': 'ot',
   'POST /v1/tenants/{tenantId}/members/{member}/replace': 'ot',
   'POST /v1/tenants/{tenantId}/members/{member}/trust': 'ot',

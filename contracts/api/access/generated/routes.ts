@@ -6,6 +6,7 @@ export const routeTable = [
   {"method":"PATCH","path":"/v1/tenants/{tenantId}","role":"owner","scope":"tenant"},
   {"method":"DELETE","path":"/v1/tenants/{tenantId}","role":"owner","scope":"tenant"},
   {"method":"PATCH","path":"/v1/tenants/{tenantId}/settings","role":"operator","scope":"tenant"},
+  {"method":"POST","path":"/v1/tenants/{tenantId}/plan","role":"viewer","scope":"tenant"},
   {"method":"POST","path":"/v1/dry-run","role":"viewer","scope":"filtered","forTeam":"dryRunForTeam"},
   {"method":"PATCH","path":"/v1/tenants/{tenantId}/stack-resources","role":"owner","scope":"tenant"},
   {"method":"GET","path":"/v1/tenants","role":"viewer","scope":"filtered","forTeam":"listTeamTenants"},

@@ -77,6 +77,7 @@ import { listUsage } from '../../../features/5-oversight/usage/routes/list-usage
 import { exportCa, issueForMove, putArrival, returnCertificates } from './arrival.ts';
 import { dryRun } from './dry-run.ts';
 import { patchSettings, patchTenant } from './patch-tenant.ts';
+import { planTenant } from './plan.ts';
 import { putTenant } from './put-tenant.ts';
 import { getTenant, listTenants } from './read-tenants.ts';
 import { patchStackResources } from './stack-resources.ts';
@@ -90,6 +91,7 @@ const declared: readonly Endpoint[] = [
   getTenant,
   patchTenant,
   patchSettings,
+  planTenant,
   dryRun,
   patchStackResources,
   deleteTenant,

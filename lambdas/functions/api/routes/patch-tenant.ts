@@ -3,12 +3,12 @@ import { dataAccessFields } from '../../../../contracts/spec/access-fields.ts';
 import { fieldsOfSpec } from '../../../../contracts/spec/spec.ts';
 import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { requireTeamLabels } from '../../../api-kit/team-labels.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
 import { shorteningOf } from '../../../features/2-records/backup/routes/own-backups.ts';
 import { teamOf } from '../../../model/team.ts';
 import { patchBodySchema, readPatchBody } from './label-changes.ts';
+import { changedTenantSchema, ifPlanQuery } from './plan-schema.ts';
 import { applySpec } from './spec-change.ts';
 
 const resized = fieldsOfSpec.flatMap(([name, { change }]) => (change === 'resize' ? [`\`${name}\``] : []));
@@ -30,16 +30,17 @@ export const patchTenant = endpoint({
     '`spec.labels` replaces all labels; `labelChanges` sets individual labels, or removes those whose value is null. ' +
     '`maintenanceWindow: null` removes the window. Members are replaced slowly enough for clients to discover the new ones ' +
     '(`clientRefreshSeconds`). `fast: true` skips this wait, also for an operation that has already started.',
+  query: ifPlanQuery,
   body: { schema: patchBodySchema, read: readPatchBody },
   answers: {
-    200: { description: 'Nothing to change', schema: tenantAnswerSchema },
-    202: { description: 'Changed', schema: tenantAnswerSchema },
+    200: { description: 'Nothing to change', schema: changedTenantSchema },
+    202: { description: 'Changed', schema: changedTenantSchema },
   },
   refusals: [404, 409, 413, 415, 422],
-  async handle({ params, body }, context) {
+  async handle({ params, query, body }, context) {
     const tenant = await requireTenant(context.deps, params.tenantId);
     requireTeamLabels(teamOf(context.deps.teams, params.tenantId), body.labelChanges, tenant.spec.labels);
-    return applySpec(tenant, body, context, 'change');
+    return applySpec(tenant, body, context, 'change', query.ifPlan);
   },
 });
 

@@ -19,7 +19,6 @@ import {
 import { newOperation, record, requestReconcile } from '../../../api-kit/operations.ts';
 import { placeIn, placeTenant } from '../../../api-kit/placement.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { documentOf } from '../../../api-kit/tenant-access.ts';
 import { requireSafeVersion } from '../../../api-kit/versions.ts';
 import {
@@ -27,10 +26,12 @@ import {
   importOf,
   specFor,
 } from '../../../features/4-lifecycle/restore/routes/import-snapshot.ts';
-import type { Operation } from '../../../model/operation.ts';
 import { firstSchedule } from '../../../model/record/engine.ts';
 import { withNewMigration } from '../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { effectsOf } from './plan-effects.ts';
+import { creation, requirePlanned } from './plan-outcome.ts';
+import { changedTenantSchema, ifPlanQuery } from './plan-schema.ts';
 import { type PutBody, putBodySchema, readPutBody } from './put-body.ts';
 import { applySpec } from './spec-change.ts';
 
@@ -54,20 +55,20 @@ export const putTenant = endpoint({
     'with the data of another etcd cluster. With `migrateFrom`, its members wait for a copy of a running one. ' +
     'With `ifAbsent=true`, an existing tenant is not changed, and the answer is ' +
     '409 `already-exists`.',
-  query: z.strictObject({ ifAbsent: z.enum(['true', 'false']).optional() }),
+  query: ifPlanQuery.extend({ ifAbsent: z.enum(['true', 'false']).optional() }),
   body: { schema: putBodySchema, optional: true, read: readPutBody },
   answers: {
     200: {
       description: 'The tenant already matches the request; nothing was changed',
-      schema: tenantAnswerSchema,
+      schema: changedTenantSchema,
     },
-    202: { description: 'Accepted', schema: tenantAnswerSchema },
+    202: { description: 'Accepted', schema: changedTenantSchema },
   },
   refusals: [403, 409, 413, 415, 422],
   resume: ({ params }, context) => resumeOperation(context, params.tenantId),
   async handle({ params: { tenantId }, query, body }, context) {
     const known = await context.deps.store.get(tenantId);
-    const created = known ? undefined : await createTenant(tenantId, body, context);
+    const created = known ? undefined : await createTenant(tenantId, { ...body, ...query }, context);
     if (created) return created;
     const existing = known ?? (await context.deps.store.get(tenantId));
     if (existing === undefined) {
@@ -82,7 +83,7 @@ export const putTenant = endpoint({
     refuseOtherSource(existing, body.migrateFrom);
     // Only the fields that were sent are compared. With defaults applied, a repeated request would change its meaning
     // whenever a default changed.
-    return applySpec(existing, body, context, 'declaration');
+    return applySpec(existing, body, context, 'declaration', query.ifPlan);
   },
 });
 
@@ -95,12 +96,13 @@ interface Arriving {
 /** Undefined when another request has created the tenant at the same moment. */
 export async function createTenant(
   tenantId: string,
-  wanted: PutBody,
+  wanted: PutBody & { readonly ifPlan?: string | undefined },
   context: Context,
   arriving?: Arriving,
 ): Promise<Answer | undefined> {
   const { deps } = context;
   checkNewName(tenantId, 'tenantId');
+  requirePlanned(tenantId, creation, wanted.ifPlan);
   // A tenant that moves keeps its values.
   if (arriving === undefined) refuseProblems(newValueProblems(wanted.spec));
   requireUnexpired(wanted.spec.clientCas, deps.clock.now());
@@ -132,7 +134,8 @@ export async function createTenant(
   await deps.store.putOperation(operation);
   await record(context, operation, 'decided', createdText(tenant, originText(tenant)));
   await requestReconcile(deps, tenant);
-  return answer(202, await documentOf(deps, tenant), operation);
+  const effects = effectsOf(undefined, tenant, [], now);
+  return { status: 202, body: { tenant: await documentOf(deps, tenant), operation, effects } };
 }
 
 /** The new tenant's cell, spec and initial data. */
@@ -184,12 +187,3 @@ function originText({ restore, migration }: TenantRecord): string {
 const createdText = ({ spec }: TenantRecord, origin: string): string =>
   `Creation ${origin}requested: ${plural(spec.members, 'member')}, etcd ${spec.version}, size ${spec.size}, ` +
   `${spec.storageGiB} GiB ${spec.volume}, quota ${spec.quotaMiB} MiB`;
-
-const answer = (
-  status: 200 | 202,
-  tenant: z.infer<typeof tenantAnswerSchema>['tenant'],
-  operation: Operation,
-) => ({
-  status,
-  body: { tenant, operation } satisfies z.infer<typeof tenantAnswerSchema>,
-});

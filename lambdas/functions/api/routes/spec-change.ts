@@ -41,7 +41,7 @@ import {
 import { quotaTooSmall } from '../../../features/1-cluster/space/observe.ts';
 import { describeUsersChange } from '../../../features/1-cluster/users/describe.ts';
 import { isApplied } from '../../../features/1-cluster/users/state.ts';
-import { shorteningOf } from '../../../features/2-records/backup/routes/own-backups.ts';
+import { shorteningIn } from '../../../features/2-records/backup/routes/own-backups.ts';
 import { membersIn, membersOf, withMembers } from '../../../model/members.ts';
 import type { Operation } from '../../../model/operation.ts';
 import { dueNow } from '../../../model/record/engine.ts';
@@ -50,6 +50,8 @@ import { withoutSpacePause } from '../../../model/record/space.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { holdersFor, recordUpdate, requireCurrentRecord, withAccessChange } from './access-change.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';
+import { backupsFor, outcomeOf, requirePlanned } from './plan-outcome.ts';
+import type { Effect } from './plan-schema.ts';
 import { operationForSameSpec, pendingFor, type SpecRequest } from './same-spec.ts';
 
 /**
@@ -61,12 +63,14 @@ export async function applySpec(
   request: PatchBody,
   context: Context,
   how: SpecRequest,
+  ifPlan: string | undefined,
 ): Promise<Answer> {
   const { deps } = context;
-  const backups = isResting(tenant) ? await deps.store.listBackups(tenant.tenantId) : [];
+  const backups = await backupsFor(deps, tenant, request.input);
   if (changedFields(request.input, tenant.spec).some(givesAccess)) await requireCurrentRecord(deps, tenant);
   const holders = await holdersFor(deps, tenant, request.input);
   let text = '';
+  let effects: readonly Effect[] = [];
   let operation = newOperation(context, tenant.tenantId, 'update', '');
   const { tenant: saved, changed } = await changeTenant(deps, tenant.tenantId, (newest) => {
     requireAccepted(newest, 'update');
@@ -81,22 +85,26 @@ export async function applySpec(
     operation = change.operation;
     text = change.text ?? text;
     const after = withSideEffects(change.tenant, names, how);
-    if (!names.some(givesAccess)) return after;
     const access = { before: newest, after, input: request.input, holders, operation };
-    const { tenant: next, notes } = withAccessChange(access, deps.clock.now());
-    text = [text, ...notes].join('; ');
+    const now = deps.clock.now();
+    const { tenant: next, notes } = names.some(givesAccess)
+      ? withAccessChange(access, now)
+      : { tenant: after, notes: [] };
+    const outcome = outcomeOf(newest, next, backups, now);
+    requirePlanned(newest.tenantId, outcome, ifPlan);
+    effects = outcome.effects;
+    text = [text, ...notes, shorteningIn(backups, newest, wantedSpec(next), now) ?? []].flat().join('; ');
     return next;
   });
   if (!changed) {
     operation = await operationForSameSpec(context, saved, ownFields(request, saved, how), how);
-    return { status: 200, body: { tenant: await documentOf(deps, saved), operation } };
+    return { status: 200, body: { tenant: await documentOf(deps, saved), operation, effects: [] } };
   }
   const spec = wantedSpec(saved);
   if (spec.members !== wantedSpec(tenant).members) await noteReservation(deps, { ...saved, spec });
-  const shortening = await shorteningOf(deps, tenant, spec);
-  operation = await recordChange(context, saved, operation, shortening ? `${text}; ${shortening}` : text);
+  operation = await recordChange(context, saved, operation, text);
   if (operation.kind !== 'update' && !isApplied(saved)) await requestReconcile(deps, saved, 'sweep');
-  return { status: 202, body: { tenant: await documentOf(deps, saved), operation } };
+  return { status: 202, body: { tenant: await documentOf(deps, saved), operation, effects } };
 }
 
 const givesAccess = (name: FieldName): boolean => name in accessFields;

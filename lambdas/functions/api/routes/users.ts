@@ -11,7 +11,6 @@ import { endpoint } from '../../../api-kit/endpoint.ts';
 import { newOperation } from '../../../api-kit/operations.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { withUsers } from '../../../features/1-cluster/users/changes.ts';
 import { describeUsersChange } from '../../../features/1-cluster/users/describe.ts';
@@ -27,6 +26,8 @@ import {
   permissionsOf,
 } from '../../../features/1-cluster/users/state.ts';
 import { recordUpdate, requireCurrentRecord } from './access-change.ts';
+import { outcomeOf, requirePlanned } from './plan-outcome.ts';
+import { changedTenantSchema, type Effect, ifPlanQuery } from './plan-schema.ts';
 
 const path = '/v1/tenants/{tenantId}/users';
 
@@ -95,14 +96,16 @@ export const changeUsers = endpoint({
   description:
     'Each named user gets exactly the prefixes that are sent, and null removes it. Other users and omitted passwords ' +
     'stay. If the cluster is running, the operation succeeds when etcd has the change.',
+  query: ifPlanQuery,
   body: plainBody(usersBodySchema),
-  answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
+  answers: { 202: { description: 'Accepted', schema: changedTenantSchema } },
   refusals: [404, 409, 413, 415, 422],
-  async handle({ params: { tenantId }, body: { users } }, context) {
+  async handle({ params: { tenantId }, query, body: { users } }, context) {
     const { deps } = context;
     await requireCurrentRecord(deps, await requireTenant(deps, tenantId));
     const draft = newOperation(context, tenantId, 'update', '');
     let text = '';
+    let effects: readonly Effect[] = [];
     const { tenant } = await changeTenant(deps, tenantId, (newest) => {
       const unknown = Object.keys(users).find(
         (name) => users[name] === null && !permissionsOf(newest, name) && !isRemoved(newest, name),
@@ -119,6 +122,9 @@ export const changeUsers = endpoint({
         ),
       );
       const next = requireApplicable(withUsers(newest, users));
+      const outcome = outcomeOf(newest, next, [], deps.clock.now());
+      requirePlanned(tenantId, outcome, query.ifPlan);
+      effects = outcome.effects;
       const passwords = Object.keys(users).filter(
         (name) => passwordOf(next, name) !== passwordOf(newest, name),
       );
@@ -126,6 +132,6 @@ export const changeUsers = endpoint({
       return withOperationWaiting(next, draft, deps.clock.now());
     });
     const operation = await recordUpdate(context, tenant, draft, text);
-    return { status: 202, body: { tenant: await documentOf(deps, tenant), operation } };
+    return { status: 202, body: { tenant: await documentOf(deps, tenant), operation, effects } };
   },
 });

@@ -279,6 +279,11 @@ test('a shorter retention and a deletion say what they shorten, and an operator 
     'shortens-retention',
   ]);
   const notice = /1 snapshot since \S+ will expire sooner/;
+  const wish = { action: 'change', spec: { monthlyBackups: 3 } };
+  expect((await world.send('POST', '/v1/tenants/acme/plan', wish)).body.effects).toEqual([
+    { code: 'loses-data', message: expect.stringMatching(notice), needsConfirmation: true },
+  ]);
+  expect((await set('?ifPlan=harmless', 3)).body.code).toBe('needs-confirmation');
   expect((await set('', 3)).body.operation.message).toMatch(notice);
   await world.send('DELETE', '/v1/tenants/acme');
   const { items } = await world.store.listEvents('acme', { limit: 20 });

@@ -70,20 +70,30 @@ export function withExpiries(
 /** Says which snapshots the change makes expire sooner. Undefined if there are none. */
 export async function shorteningOf(
   { store, clock }: Pick<ApiDeps, 'store' | 'clock'>,
-  { tenantId, spec, firstIncarnation = 1 }: TenantRecord,
+  tenant: TenantRecord,
   after: RetentionPolicy | 'deletion',
 ): Promise<string | undefined> {
-  const mayShorten =
-    after === 'deletion' ||
-    after.monthlyBackups < spec.monthlyBackups ||
-    after.backup.pointInTimeHours < spec.backup.pointInTimeHours;
-  if (!mayShorten) return undefined;
-  const own = (await store.listBackups(tenantId)).filter(
-    ({ incarnation }) => incarnation >= firstIncarnation,
-  );
-  const shortened = shortenedBy(own, spec, after, clock.now());
+  const backups = mayShorten(tenant.spec, after) ? await store.listBackups(tenant.tenantId) : [];
+  return shorteningIn(backups, tenant, after, clock.now());
+}
+
+/** The same for backups that have been read. */
+export function shorteningIn(
+  backups: readonly Backup[],
+  { spec, firstIncarnation = 1 }: TenantRecord,
+  after: RetentionPolicy | 'deletion',
+  now: Date,
+): string | undefined {
+  if (!mayShorten(spec, after)) return undefined;
+  const own = backups.filter(({ incarnation }) => incarnation >= firstIncarnation);
+  const shortened = shortenedBy(own, spec, after, now);
   return shortened.length === 0 ? undefined : describeShortened(shortened);
 }
+
+const mayShorten = (before: RetentionPolicy, after: RetentionPolicy | 'deletion'): boolean =>
+  after === 'deletion' ||
+  after.monthlyBackups < before.monthlyBackups ||
+  after.backup.pointInTimeHours < before.backup.pointInTimeHours;
 
 /** The backups of the deleted tenant with this id. @throws NotFoundError */
 export async function backupsOfDeleted(

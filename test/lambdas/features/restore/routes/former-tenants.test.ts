@@ -9,6 +9,7 @@ import { fingerprint } from '../../migration/world.ts';
 
 /** Bodies for the routes that require one. */
 const bodies: Readonly<Record<string, unknown>> = {
+  'POST /plan': { action: 'change' },
   'PATCH /users': { users: { app: {} } },
   'POST /migration/attempts': { kind: 'rehearsal', limitSeconds: 60 },
   'POST /migration/attempts/1/copy': {

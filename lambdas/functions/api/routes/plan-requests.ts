@@ -1,0 +1,73 @@
+/** Turns a wanted spec into the requests that give it to an existing tenant. */
+import type { VersionCatalog } from '../../../../contracts/api/requests/choose-version.ts';
+import { keptValues } from '../../../../contracts/api/requests/declaration.ts';
+import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
+import { changedFields, readSpec, type SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
+import { readFields } from '../../../../contracts/api/values/fields.ts';
+import type { FieldProblem } from '../../../../contracts/lib/errors.ts';
+import { type FieldName, isWork } from '../../../../contracts/spec/spec.ts';
+import { deferredOf, wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import type { Plan } from './plan-schema.ts';
+
+export interface Requests {
+  readonly specs: readonly SpecInput[];
+  readonly kept: Plan['kept'];
+}
+
+const only = (input: SpecInput, isWanted: (name: FieldName) => boolean): SpecInput =>
+  Object.fromEntries(Object.entries(input).filter(([name]) => isWanted(name as FieldName)));
+
+/** The fields as the API reads them in a request, and everything that is wrong with them. */
+export function readWanted(raw: unknown, versions: VersionCatalog) {
+  const typed = readFields(raw, 'spec');
+  const { input, problems } = readSpec(typed.value, versions);
+  return { input, problems: [...typed.problems, ...problems] };
+}
+
+/** Only the fields that differ are sent. @throws InvalidRequestError */
+export function requestsToDeclare(tenant: TenantRecord, raw: unknown, versions: VersionCatalog): Requests {
+  const spec = wantedSpec(tenant);
+  const { input, problems } = readWanted(raw, versions);
+  const kept = keptValues(input, { ...tenant, spec });
+  const wanted = { ...input, ...kept };
+  const changed = changedFields(wanted, spec);
+  // A declaration may repeat a value that no request can set now, such as a version that is no longer offered.
+  const fieldOf = ({ field }: FieldProblem) => field.split('.')[1];
+  const held = readSpec(
+    only(input, (name) => !changed.includes(name)),
+    versions,
+  ).problems.map(fieldOf);
+  refuseProblems(problems.filter((problem) => !held.includes(fieldOf(problem))));
+  return {
+    specs:
+      changed.length === 0
+        ? []
+        : inOrder(
+            only(wanted, (name) => changed.includes(name)),
+            changed,
+          ),
+    kept: Object.entries(kept).map(([field, value]) => {
+      const name = field as keyof typeof kept;
+      return { field, declared: input[name], value, cause: tenant.adjustments![name]!.cause };
+    }),
+  };
+}
+
+/** Fields that do not differ are sent too, so that the answer names the operation that still works on them. */
+export function requestsToChange(tenant: TenantRecord, raw: unknown, versions: VersionCatalog): Requests {
+  const { input, problems } = readWanted(raw, versions);
+  refuseProblems(problems);
+  const changed = changedFields(input, wantedSpec(tenant));
+  const isPatching = tenant.operation?.kind === 'patch' || deferredOf(tenant, 'patch') !== undefined;
+  // The current version would ask for the newest image, which is no change of the spec.
+  const sent = only(input, (name) => name !== 'version' || isPatching || changed.includes(name));
+  return { specs: inOrder(sent, changed), kept: [] };
+}
+
+/** A version changes alone (`workFor`), and last. */
+function inOrder(input: SpecInput, changed: readonly FieldName[]): SpecInput[] {
+  const { version, ...others } = input;
+  const isMixed = changed.includes('version') && changed.some((name) => name !== 'version' && isWork(name));
+  return isMixed ? [others, { version }] : [input];
+}
