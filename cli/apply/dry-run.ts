@@ -1,22 +1,53 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
-import { type Mistake, maxSpecBytes, type PlannedChange } from './plan.ts';
+import { type Mistake, refuseMistakes } from './mistakes.ts';
 import type { Stated } from './read.ts';
 
 export type Verdict = Answer<'DryRun'>['changes'][number];
 
-/** Asks the API what it would answer to each step, after those before it. */
+/** The API's plan for one tenant of the files. */
+export interface Step extends NonNullable<Verdict['plan']> {
+  readonly tenantId: string;
+  readonly entry: Stated;
+}
+
+/** As JSON. It leaves room for the rest of a request, which may have 64 KiB. */
+const maxSpecBytes = 60_000;
+const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
+
+/** A status lists the users of its time, so it does not ask to remove those that were added since. */
+export function declaredIn({ spec, isStatus }: Stated, tenant: TenantDocument | undefined): object {
+  const { users } = spec as { users?: object };
+  return isStatus && users
+    ? { ...(spec as object), users: { ...tenant?.spec.users, ...users } }
+    : (spec as object);
+}
+
+/** Asks the API what each declaration would do, after those before it. @throws CliError for one that is too large */
 export async function verdictsOn(
   { progress }: Pick<JobContext, 'progress'>,
   api: Api,
-  steps: readonly PlannedChange[],
+  entries: readonly Stated[],
+  tenants: ReadonlyMap<string, TenantDocument>,
 ): Promise<Verdict[]> {
+  const reason = {
+    field: 'spec',
+    message: `is larger than the limit of ${maxSpecBytes / 1_000} kB for one tenant`,
+  };
+  const large = entries.filter(({ spec }) => bytesOf(spec) > maxSpecBytes);
+  refuseMistakes(large.map((entry) => ({ entry, code: 'invalid-request', reason })));
+  const wishes = entries.map((entry) => ({
+    tenantId: entry.tenantId,
+    action: 'declare' as const,
+    spec: declaredIn(entry, tenants.get(entry.tenantId)),
+  }));
   const verdicts: Verdict[] = [];
   let earlier: Answer<'DryRun'>['sum'] | undefined;
-  for (const changes of inBatches(steps.map(changeOf))) {
-    if (earlier !== undefined) progress(`Checked ${verdicts.length} of ${steps.length} changes`);
+  for (const changes of inBatches(wishes)) {
+    if (earlier !== undefined) progress(`Checked ${verdicts.length} of ${entries.length} tenants`);
     const answer = await api.call('dryRun', { body: { changes, ...(earlier && { earlier }) } });
     verdicts.push(...answer.changes);
     earlier = answer.sum;
@@ -24,18 +55,11 @@ export async function verdictsOn(
   return verdicts;
 }
 
-const changeOf = ({ tenantId, action, requests: [spec = {}, laterSpec] }: PlannedChange) => ({
-  tenantId,
-  action: action === 'create' ? ('create' as const) : ('change' as const),
-  spec,
-  ...(laterSpec && { laterSpec }),
-});
-
 function inBatches<T>(changes: readonly T[]): T[][] {
   const batches: T[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const change of changes) {
-    const size = Buffer.byteLength(JSON.stringify(change)) + 1;
+    const size = bytesOf(change) + 1;
     if (bytes + size > maxSpecBytes || batches.at(-1)?.length === maxDryRunChanges) {
       batches.push([]);
       bytes = 0;
@@ -46,9 +70,14 @@ function inBatches<T>(changes: readonly T[]): T[][] {
   return batches;
 }
 
-export const mistakesIn = (verdicts: readonly Verdict[], stated: ReadonlyMap<string, Stated>): Mistake[] =>
-  verdicts.flatMap(({ tenantId, refusal }) => {
-    if (refusal === undefined) return [];
-    const { code, detail, problems } = refusal;
-    return (problems ?? [detail]).map((reason) => ({ entry: stated.get(tenantId)!, code, reason }));
-  });
+/** @param verdicts in the order of the entries @throws CliError if the API would refuse any */
+export function stepsOf(entries: readonly Stated[], verdicts: readonly Verdict[]): Step[] {
+  refuseMistakes(
+    verdicts.flatMap(({ refusal }, index): Mistake[] => {
+      if (refusal === undefined) return [];
+      const { code, detail, problems } = refusal;
+      return (problems ?? [detail]).map((reason) => ({ entry: entries[index]!, code, reason }));
+    }),
+  );
+  return verdicts.map(({ tenantId, plan }, index) => ({ tenantId, ...plan!, entry: entries[index]! }));
+}

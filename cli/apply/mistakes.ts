@@ -1,7 +1,17 @@
 import { errorLimits } from '../../contracts/api/requests/limits.ts';
+import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import { plural } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
-import { inFile, type Mistake } from './plan.ts';
+import { inFile } from './places.ts';
+import type { Stated } from './read.ts';
+
+/** A reason not to apply the files. */
+export interface Mistake {
+  readonly entry: Stated;
+  readonly code: string;
+  /** Either of fields below `spec`, or a sentence about the whole change. */
+  readonly reason: FieldProblem | string;
+}
 
 /** @throws CliError that lists the first mistakes, if there are any */
 export function refuseMistakes(mistakes: readonly Mistake[]): void {

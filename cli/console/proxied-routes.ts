@@ -17,6 +17,7 @@ const proxiedRoutes = [
   'getTenant',
   'putTenant',
   'patchTenant',
+  'planTenant',
   'deleteTenant',
   'getTimeline',
   'getAvailability',

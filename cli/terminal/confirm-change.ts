@@ -1,21 +1,20 @@
+/** Shows the API's plan of a change, and asks for the confirmation that it needs. */
 import type { TenantDocument } from '../../client/api/documents.ts';
-import { cutOffNotices, usersNotice } from '../../client/text/cut-off.ts';
-import { describeShortened, shortenedBy } from '../../contracts/api/backups/shortened.ts';
-import { keptValues } from '../../contracts/api/requests/declaration.ts';
-import { changedFields, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
+import type { Answer, Input } from '../../client/api/request.ts';
+import { listed } from '../../contracts/api/amounts.ts';
 import type { Api } from '../deployment/api.ts';
-import { valueText } from '../output/format.ts';
-import { keptLines } from '../output/kept-values.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { ask, type ConfirmOptions } from './confirm.ts';
 import type { CommandContext } from './context.ts';
-import { reducedFields } from './reductions.ts';
+
+export type Plan = Answer<'Plan'>;
+export type Wish = Input<'planTenant'>['body'];
 
 /** After one of these errors the write would fail too. */
 const fatal = ['unreachable', 'no-credentials'];
 
 /** A caller may have the permission for a write, but not for the read before it. */
-const unlessRefused = <T>(read: Promise<T>): Promise<T | undefined> =>
+export const unlessRefused = <T>(read: Promise<T>): Promise<T | undefined> =>
   read.catch((error: unknown) => {
     if (error instanceof CliError && !fatal.includes(error.code)) return undefined;
     throw error;
@@ -25,91 +24,74 @@ const unlessRefused = <T>(read: Promise<T>): Promise<T | undefined> =>
 export const findTenant = (api: Api, tenantId: string): Promise<TenantDocument | undefined> =>
   unlessRefused(api.call('getTenant', { tenantId }));
 
-/** Prints which clients a change of the spec cuts off. @returns whether there are any */
-export async function warnOfCutOff(
-  context: CommandContext,
-  api: Api,
-  { tenantId, spec }: Pick<TenantDocument, 'tenantId' | 'spec'>,
-  wanted: object,
-): Promise<boolean> {
-  const notices = cutOffNotices(tenantId, spec, wanted);
-  if (notices.length === 0) return false;
-  const list = await unlessRefused(api.call('listCredentials', { tenantId }));
-  context.progress(`Warning: this change cuts off clients of "${tenantId}".`);
-  for (const line of [...notices, ...usersNotice(list?.certificates ?? [])]) context.progress(`  ${line}`);
-  return true;
+const causes = { repair: 'A repair', autoscale: 'Autoscaling', 'fleet-patch': 'A fleet patch' } as const;
+
+export const keptLines = (tenantId: string, { kept }: Plan): string[] =>
+  kept.map(
+    ({ field, declared, value, cause }) =>
+      `${causes[cause]} has changed ${field} of "${tenantId}", so ${value} applies instead of ${declared}. Use "nanny update" to override it.`,
+  );
+
+const isWarning = ({ code, needsConfirmation }: Plan['effects'][number]): boolean =>
+  needsConfirmation || code === 'interrupts-clients';
+
+export const effectLines = ({ effects = [] }: { readonly effects?: Plan['effects'] }): string[] =>
+  effects.map((effect) => `${isWarning(effect) ? 'Warning' : 'Note'}: ${effect.message}`);
+
+/** The control plane does not know which protocol or name a user connects with, so this names all of them. */
+export async function clientLines(api: Api, tenantId: string, { effects }: Plan): Promise<string[]> {
+  if (!effects.some(({ code }) => code === 'interrupts-clients')) return [];
+  const { certificates = [] } = (await unlessRefused(api.call('listCredentials', { tenantId }))) ?? {};
+  const users = [...new Set(certificates.filter(({ withdrawn }) => !withdrawn).map(({ user }) => user))];
+  return users.length === 0
+    ? []
+    : [`Check the clients of these users, which have valid certificates: ${listed(users, 10)}.`];
 }
 
 /**
- * `nanny create` updates an existing tenant. This shows the changes and asks for confirmation. Without a terminal, only
- * changes that take nothing away need none.
- * @returns whether the tenant will be changed
- * @throws CliError unless the changes are confirmed
- */
-export async function confirmChange(
-  context: CommandContext,
-  api: Api,
-  tenant: TenantDocument,
-  declared: SpecInput,
-  options: ConfirmOptions,
-): Promise<boolean> {
-  const { tenantId } = tenant;
-  for (const line of keptLines(declared, tenant)) context.progress(line);
-  const input = { ...declared, ...keptValues(declared, tenant) };
-  const names = changedFields(input, tenant.spec);
-  if (names.length === 0) return false;
-  const changes = names.map((name) => `${name} ${valueText(tenant.spec[name])} → ${valueText(input[name])}`);
-  context.progress(`Tenant "${tenantId}" already exists. Changes: ${changes.join(', ')}`);
-  await warnOfCutOff(context, api, tenant, input);
-  await warnOfShortening(context, api, tenantId, input);
-  const isNeeded = reducedFields(input, tenant.spec).length > 0;
-  await askToChange(context, 'Change it?', options, isNeeded);
-  return true;
-}
-
-/**
- * @param needsYes whether the change is refused if nobody can be asked
+ * Asks on a terminal. Without one, an effect that needs a confirmation needs `--yes`.
  * @throws CliError unless the change may be made
  */
-export async function askToChange(
+export async function confirmPlans(
   context: CommandContext,
   question: string,
+  plans: readonly Plan[],
   options: ConfirmOptions,
-  needsYes: boolean,
 ): Promise<void> {
-  if ((await ask(context, question, options)) === undefined && needsYes)
+  const isNeeded = plans.some(({ effects }) => effects.some(({ needsConfirmation }) => needsConfirmation));
+  if ((await ask(context, question, options)) === undefined && isNeeded)
     throw new UsageError('Nothing was changed. To confirm, add --yes to this command.');
 }
 
-/** Prints which snapshots a change of the spec, or the deletion, makes expire sooner. @returns whether there may be any */
-export async function warnOfShortening(
+/** @returns undefined if the caller's policy lacks this route @throws CliError as the change itself would */
+export const planOf = (api: Api, tenantId: string, body: Wish): Promise<Plan | undefined> =>
+  api.call('planTenant', { tenantId, body }).catch((error: unknown) => {
+    if (error instanceof CliError && error.code === 'forbidden') return undefined;
+    throw error;
+  });
+
+export interface ConfirmedRequest {
+  readonly spec: object;
+  readonly query: { readonly ifPlan?: string };
+}
+
+/**
+ * Shows the plan, and asks if it has a warning or is a declaration, which may change more than its author expects.
+ * @returns the requests, which the API accepts only as they were confirmed
+ * @throws CliError unless the change may be made
+ */
+export async function confirmChange(
   context: CommandContext,
-  api: Api,
   tenantId: string,
-  wanted: SpecInput | 'deletion',
-): Promise<boolean> {
-  if (wanted !== 'deletion' && (wanted.monthlyBackups ?? wanted.backup?.pointInTimeHours) === undefined)
-    return false;
-  const spec = (await findTenant(api, tenantId))?.spec;
-  if (spec === undefined || (wanted === 'deletion' && !spec.monthlyBackups)) return false;
-  const after =
-    wanted === 'deletion'
-      ? wanted
-      : {
-          monthlyBackups: wanted.monthlyBackups ?? spec.monthlyBackups,
-          backup: { pointInTimeHours: wanted.backup?.pointInTimeHours ?? spec.backup.pointInTimeHours },
-        };
-  const isShorter =
-    after === 'deletion' ||
-    after.monthlyBackups < spec.monthlyBackups ||
-    after.backup.pointInTimeHours < spec.backup.pointInTimeHours;
-  if (!isShorter) return false;
-  const list = await unlessRefused(api.call('listBackups', { tenantId }));
-  const shortened = shortenedBy(list?.backups ?? [], spec, after, context.world.now());
-  if (shortened.length > 0)
-    context.progress(
-      `Warning: ${describeShortened(shortened)}. To keep one: nanny backup keep ${tenantId} ${shortened.at(-1)!.backupId} --keep 1y`,
-    );
-  else if (list === undefined) context.progress(`Warning: backups of "${tenantId}" may expire sooner.`);
-  return shortened.length > 0 || list === undefined;
+  wish: Wish,
+  plan: Plan | undefined,
+  options: ConfirmOptions,
+): Promise<ConfirmedRequest[]> {
+  if (plan === undefined)
+    return [{ spec: wish.spec ?? {}, query: options.yes ? {} : { ifPlan: 'harmless' } }];
+  const clients = await clientLines(await context.api(), tenantId, plan);
+  for (const line of [...keptLines(tenantId, plan), ...effectLines(plan), ...clients]) context.progress(line);
+  if (plan.effects.some(isWarning) || (wish.action === 'declare' && plan.action === 'change'))
+    await confirmPlans(context, 'Change it?', [plan], options);
+  return plan.requests.map(({ spec, ifPlan }) => ({ spec, query: { ifPlan } }));
 }

@@ -34,7 +34,9 @@ describe('nanny apply', () => {
       2,
       [
         '~ acme: members 3 → 5, deletionProtection false → true',
+        expect.stringMatching(/^ {4}Note: The idle tenant costs about \$[\d.]+ a month instead of \$/),
         '+ stage: new, members 1, storageGiB 20',
+        expect.stringMatching(/^ {4}Note: The idle tenant costs about \$[\d.]+ a month\.$/),
         '1 tenant to create, 1 to change, 0 unchanged.',
       ],
     ]);
@@ -62,15 +64,20 @@ describe('nanny apply', () => {
     const file = save(
       "tenants: {acme: {users: {app: {write: [/app/]}, new: {read: ['']}, same: {read: [/b, /a], write: []}}}}",
     );
-    const { out, err } = await world.run(['apply', '-f', file, '--dry-run']);
+    const { out } = await world.run(['apply', '-f', file, '--dry-run']);
     expect(out.split('\n').slice(0, -1)).toEqual([
       '~ acme: users',
       '    ~ app: reads and writes all keys → reads and writes "/app/"',
       '    + new: reads all keys',
       '    - old: no keys',
+      '    Note: These users gain access to keys: new.',
+      '    Warning: These users are removed, and their clients lose all keys: old.',
+      '    Warning: These users lose access to keys: app.',
     ]);
-    expect(err).toContain('These users are removed, and their clients lose all keys: old.');
-    expect(await world.run(['apply', '-f', file])).toMatchObject({ code: 0, out: '✓ acme is changed.' });
+    expect(await world.run(['apply', '-f', file, '--yes'])).toMatchObject({
+      code: 0,
+      out: '✓ acme is changed.',
+    });
     expect((await world.api.send('GET', '/v1/tenants/acme/users')).body.isApplied).toBe(true);
   });
 
@@ -190,7 +197,7 @@ describe('a file for nanny apply', () => {
     const { items } = (await dryRun(content)).json;
     const { changes } = items.find(({ tenantId }: { tenantId: string }) => tenantId === 'acme');
     expect(changes).toEqual([
-      { field: 'labels', from: { team: 'payments' }, to: { 'cost-center': '0042', on: 'yes' } },
+      { field: 'labels', when: 'now', from: { team: 'payments' }, to: { 'cost-center': '0042', on: 'yes' } },
     ]);
   });
 

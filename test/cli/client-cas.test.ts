@@ -85,7 +85,7 @@ test('--client-ca sends only the certificate of a file that also holds the key, 
   expect(world.requests.map(({ body }) => body).join()).not.toContain('PRIVATE');
   await world.api.finishCreation('acme');
   expect((await world.run(['get', 'acme'])).out).toMatch(/Client CAs +certificate ending in \S{10}$/m);
-  const { json } = await world.run(['resize', 'acme', '--client-ca', 'none', '--json']);
+  const { json } = await world.run(['resize', 'acme', '--client-ca', 'none', '--yes', '--json']);
   expect(json.operation.message).toMatch(/clientCas certificate ending in \S{10} → none$/);
   expect(await stored()).toEqual([]);
 });

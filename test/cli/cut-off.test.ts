@@ -31,8 +31,8 @@ test.each([
 
 test('nanny create names the ports before it changes those of an existing tenant', async () => {
   world = await createWorldWithTenant('--grpc', 'shared');
-  const { code, err } = await world.run(['create', 'acme', '--grpc', 'native']);
-  expect([code, err]).toEqual([2, expect.stringMatching(/from port 2379 to port 2377/)]);
+  const { code, err } = await world.run(['create', 'acme', '--grpc', 'native'], { ask: async () => false });
+  expect([code, err]).toEqual([1, expect.stringMatching(/from port 2379 to port 2377/)]);
 });
 
 test.each([

@@ -29,38 +29,11 @@ describe('nanny create on a tenant that exists', () => {
     expect(questions).toEqual(['Change it?', 'Change it?']);
   });
 
-  test.each([
-    ['--members', '1'],
-    ['--monthly-backups', '1'],
-    ['--point-in-time', '1h'],
-    ['--size', 'micro'],
-    ['--volume', 'ephemeral', '--storage', '21'],
-    ['--auto-compaction', '5m'],
-    ['--label', 'tier=test'],
-    ['--members', '5', '--monthly-backups', '1'],
-  ])('refuses %s %s without a terminal', async (...options) => {
-    const spec = { monthlyBackups: 12, deletionProtection: true, labels: { team: 'payments' } };
-    const { body } = await world.api.send('PATCH', '/v1/tenants/acme', { spec });
-    const { code, err } = await world.run(['create', 'acme', ...options]);
-    expect([code, err]).toEqual([2, expect.stringMatching(/Nothing was changed.*--yes/s)]);
-    expect((await world.api.store.get('acme'))?.spec).toEqual(body.tenant.spec);
-  });
-
-  test('applies changes that only add something without a terminal', async () => {
+  test('applies changes that need no confirmation without a terminal', async () => {
     const more = ['--members', '5', '--monthly-backups', '3', '--deletion-protection', '--label', 'a=b'];
     const { code, err } = await world.run(['create', 'acme', ...more]);
     expect([code, await members()]).toEqual([0, 5]);
     expect(err).toContain('members 3 → 5');
-  });
-
-  test.each([
-    ['was created after the command had looked for it', 404, 'not-found', 1],
-    ['cannot be read', 403, 'not-allowed', Number.POSITIVE_INFINITY],
-  ])('does not change a tenant that %s', async (_, status, code, times) => {
-    let reads = 0;
-    world.hooks.before = (method) =>
-      method === 'GET' && reads++ < times ? Response.json({ code, detail: 'No.' }, { status }) : undefined;
-    expect([(await world.run(shrink)).code, await members()]).toEqual([2, 3]);
   });
 
   test('does not ask with --yes', async () => {
@@ -72,24 +45,6 @@ describe('nanny create on a tenant that exists', () => {
   test('does not ask when nothing would change', async () => {
     const { code, err } = await world.run(['create', 'acme', '--members', '3', '--version', '3.6']);
     expect([code, err]).toEqual([0, '']);
-  });
-});
-
-describe('a shorter retention', () => {
-  const retention = async () => (await world.api.store.get('acme'))?.spec.monthlyBackups;
-  const file = () => join(world.dir, 'tenants.yaml');
-
-  test.each([
-    ['update', () => ['update', 'acme', '--monthly-backups', '0']],
-    ['apply', () => ['apply', '-f', file()]],
-  ])('needs --yes in nanny %s if there is no terminal', async (_, words) => {
-    await world.api.send('PATCH', '/v1/tenants/acme', { spec: { monthlyBackups: 12 } });
-    writeFileSync(file(), 'tenants: {acme: {monthlyBackups: 0}}');
-    // Without the list of snapshots, the command must assume that some are affected.
-    world.hooks.before = (_method, url) =>
-      url.includes('/backups') ? Response.json({ message: 'Forbidden' }, { status: 403 }) : undefined;
-    expect([(await world.run(words())).code, await retention()]).toEqual([2, 12]);
-    expect([(await world.run([...words(), '--yes'])).code, await retention()]).toEqual([0, 0]);
   });
 });
 

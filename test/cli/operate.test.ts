@@ -90,7 +90,7 @@ describe('operations', () => {
     endWhenAsked();
     const { code, out, err } = await world.run(['scale', 'acme', '--members', '5', '--wait']);
     expect(code).toBe(0);
-    expect(err).toMatch(/^Scaling "acme"\n +\d+ ms {2}✓ promote learner: m1/);
+    expect(err).toMatch(/^Note: .* costs .*\nScaling "acme"\n +\d+ ms {2}✓ promote learner: m1/);
     expect(out).toMatch(/^Tenant "acme" has 3 members, after \d+ ms\.$/);
     expect((await stored()).spec.members).toBe(5);
   });

@@ -37,7 +37,7 @@ describe('nanny says how it has understood what the user typed', () => {
 
   test('but not for plain values such as 20GiB', async () => {
     const { err } = await world.run(['create', 'acme', '--storage', '20GiB', '--backup-interval', '1h']);
-    expect(err).toBe('');
+    expect(err).toMatch(/^Note: The idle tenant costs [^\n]*$/);
   });
 });
 

@@ -57,7 +57,7 @@ describe('nanny update', () => {
 
   test('asks before it cuts off clients', async () => {
     const { code, err } = await world.run(['update', 'acme', '--grpc', 'shared'], { ask: async () => false });
-    expect([code, err]).toEqual([1, expect.stringContaining('cuts off clients')]);
+    expect([code, err]).toEqual([1, expect.stringContaining('Warning: HTTP moves')]);
   });
 });
 

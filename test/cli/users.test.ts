@@ -75,7 +75,7 @@ test('nanny user sets, lists and removes users', async () => {
   );
   expect((await run('user set acme app')).err).toContain('Specify what to change');
   expect((await run('user remove acme ap')).err).toContain('has no user "ap"');
-  await run('user remove acme app');
+  await run('user remove acme app --yes');
   expect(etcd().users.has('app')).toBe(false);
 });
 

@@ -29,14 +29,15 @@ let world: CliWorld;
 beforeAll(async () => {
   world = await createCliWorld();
   // These tests check only the requests that are sent. The API has its own tests.
-  world.hooks.before = (method) =>
-    method === 'GET'
-      ? undefined
-      : Response.json({
-          tenant: tenantDocument('acme'),
-          operation: operation('acme'),
-          estimate: estimateOf('acme', { to: 'newest' }),
-        });
+  world.hooks.before = (method, url) => {
+    if (method === 'GET') return undefined;
+    if (url.endsWith('/plan')) {
+      const { spec = {} } = JSON.parse(world.requests.at(-1).body);
+      return Response.json({ action: 'change', changes: [], kept: [], effects: [], requests: [{ spec }] });
+    }
+    const estimate = estimateOf('acme', { to: 'newest' });
+    return Response.json({ tenant: tenantDocument('acme'), operation: operation('acme'), estimate });
+  };
 });
 afterAll(() => world.close());
 

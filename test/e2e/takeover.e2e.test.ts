@@ -71,9 +71,12 @@ async function expectUserAndAuthor(): Promise<void> {
   expect(await nanny('history', 'acme', 'authored')).toMatch(/ put .* root\n/);
 }
 
-test("today's CLI works with the API of release 0.8, which states no release", async () => {
+test("today's CLI reads from the API of release 0.8, and says that it cannot plan changes", async () => {
   expect(await statedRelease()).toBeUndefined();
-  await nanny('user set', 'acme', 'reader', '--read-prefix', '/shared/');
+  const refused = await cloud.cli('user set', 'acme', 'reader', '--read-prefix', '/shared/');
+  expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('cannot plan changes')]);
+  const body = { users: { reader: { read: ['/shared/'] } } };
+  await cloud.ended((await cloud.api.call('changeUsers', { tenantId: 'acme', body })).operation);
   await until(
     'a change with its author',
     async () => {

@@ -141,7 +141,7 @@ describe('a tenant of etcd 3.6', () => {
 
   test('a removed user loses its keys, and returns only on request', async () => {
     await connect('acme', 'leaver', ['--user', 'leaver']);
-    expect(await cloud.cliBelow('user', 'remove', 'acme', 'leaver')).toMatchObject({ code: 0 });
+    expect(await cloud.cliBelow('user', 'remove', 'acme', 'leaver', '--yes')).toMatchObject({ code: 0 });
     expect((await cloud.cli('connect', 'acme', '--user', 'leaver')).stderr).toContain('was removed');
     expect((await cloud.cli('etcdctl', 'acme', '--user', 'leaver', '--', 'get', 'x')).stderr).toContain(
       'permission denied',
@@ -177,7 +177,7 @@ describe('a tenant of etcd 3.6', () => {
     async (way) => {
       await setUser(cloud, 'acme', 'leaver');
       await whole();
-      expect(await cloud.cliBelow('user', 'remove', 'acme', 'leaver')).toMatchObject({ code: 0 });
+      expect(await cloud.cliBelow('user', 'remove', 'acme', 'leaver', '--yes')).toMatchObject({ code: 0 });
       await ways[way]();
       await whole();
       expect(await tableOf('acme')).toEqual(expected);

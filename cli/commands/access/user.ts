@@ -12,10 +12,12 @@ import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.t
 import { table } from '../../output/format.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
+import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
+import { confirmChange, planOf } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 
-interface SetOptions extends WaitOptions, PermissionOptions {
+interface SetOptions extends WaitOptions, ConfirmOptions, PermissionOptions {
   readonly readPrefix?: string[];
   readonly readAll?: boolean;
   readonly allKeys?: boolean;
@@ -59,7 +61,7 @@ export function defineUsers(define: Define): void {
   define<SetOptions>(
     'set <tenant> <user>',
     (command) =>
-      withPermissionOptions(command)
+      withYes(withPermissionOptions(command))
         .description('create an etcd user, or replace its permissions or its password')
         .option('--read-prefix <prefix>', 'also let it read the keys with this prefix (repeatable)', prefixes)
         .addOption(
@@ -92,15 +94,15 @@ export function defineUsers(define: Define): void {
         );
       }
       const password = passwordFile && (await readPassword(resolve(context.world.cwd, passwordFile)));
-      const login = password && { passwordHash: await hashFor(api, tenantId, user, password) };
-      await change(context, options, tenantId, { [user]: { ...(chosen ?? held ?? allKeys), ...login } });
+      const passwordHash = password && (await hashFor(api, tenantId, user, password));
+      await change(context, options, tenantId, user, chosen ?? held ?? allKeys, passwordHash);
     },
   );
 
-  define<WaitOptions>(
+  define<WaitOptions & ConfirmOptions>(
     'remove <tenant> <user>',
     (command) =>
-      command
+      withYes(command)
         .description('remove an etcd user, which takes all keys away from its certificates')
         .addOption(timeoutOption())
         .addHelpText('after', examples('user remove acme billing'))
@@ -110,7 +112,7 @@ export function defineUsers(define: Define): void {
             'etcd does not end the watches that are open. To close its connections too: nanny cert revoke <tenant> --user <user>',
           ),
         ),
-    (context, options, tenantId, user) => change(context, options, tenantId, { [user]: null }),
+    (context, options, tenantId, user) => change(context, options, tenantId, user, null),
   );
 }
 
@@ -124,13 +126,19 @@ function chosenPermissions(options: SetOptions): Permissions | undefined {
 
 async function change(
   context: CommandContext,
-  options: WaitOptions,
+  options: WaitOptions & ConfirmOptions,
   tenantId: string,
-  users: Record<string, Permissions | null>,
+  user: string,
+  permissions: Permissions | null,
+  passwordHash?: string,
 ): Promise<void> {
   const api = await context.api();
-  const { tenant, operation: begun } = await api.call('changeUsers', { tenantId, body: { users } });
+  const wish = { action: 'users', users: { [user]: permissions } } as const;
+  const [request] = await confirmChange(context, tenantId, wish, await planOf(api, tenantId, wish), options);
+  const users = { [user]: permissions && { ...permissions, ...(passwordHash && { passwordHash }) } };
+  const answer = await api.call('changeUsers', { tenantId, query: request!.query, body: { users } });
+  const { tenant, operation: begun } = answer;
   const operation = begun.endedAt === undefined ? await follow(context, api, begun, options) : begun;
   if (tenant.spec.auth === 'off') context.progress(offNote(tenantId));
-  context.print({ tenant, operation }, () => [`Tenant "${tenantId}": ${operation.message}.`]);
+  context.print({ ...answer, operation }, () => [`Tenant "${tenantId}": ${operation.message}.`]);
 }

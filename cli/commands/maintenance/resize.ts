@@ -3,8 +3,8 @@ import { namesOfOptions, specOf, withSpecOptions } from '../../options/spec-opti
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
 import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
-import { ask, type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
-import { findTenant, warnOfCutOff } from '../../terminal/confirm-change.ts';
+import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
+import { confirmChange, planOf } from '../../terminal/confirm-change.ts';
 import type { Define } from '../../terminal/define.ts';
 import { specRequest } from './shared.ts';
 
@@ -21,16 +21,20 @@ export function defineResize(define: Define): void {
     async (context, options, tenantId) => {
       const typed = specOf('resize', options);
       if (typed === undefined) throw new UsageError(`Specify what to change: ${namesOfOptions('resize')}.`);
-      const spec = await withClientCaFiles(context.world, typed);
-      const api = await context.api();
-      const before = await findTenant(api, tenantId);
-      if (before && (await warnOfCutOff(context, api, before, spec)))
-        await ask(context, 'Change it?', options);
-      await submit(context, options, tenantId, specRequest(tenantId, spec, options), {
-        doing: 'Resizing',
-        done: ({ spec: now }) =>
-          `Tenant "${tenantId}" has size ${now.size}, ${now.storageGiB} GiB ${now.volume} and a quota of ${now.quotaMiB} MiB`,
-      });
+      const wish = { action: 'change', spec: await withClientCaFiles(context.world, typed) } as const;
+      const plan = await planOf(await context.api(), tenantId, wish);
+      const [request] = await confirmChange(context, tenantId, wish, plan, options);
+      await submit(
+        context,
+        options,
+        tenantId,
+        specRequest(tenantId, request!.spec, options, request!.query),
+        {
+          doing: 'Resizing',
+          done: ({ spec: now }) =>
+            `Tenant "${tenantId}" has size ${now.size}, ${now.storageGiB} GiB ${now.volume} and a quota of ${now.quotaMiB} MiB`,
+        },
+      );
     },
   );
 }

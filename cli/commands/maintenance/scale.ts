@@ -4,6 +4,7 @@ import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
 import { plural } from '../../output/format.ts';
 import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
+import { effectLines } from '../../terminal/confirm-change.ts';
 import type { Define } from '../../terminal/define.ts';
 import { specRequest } from './shared.ts';
 
@@ -22,7 +23,7 @@ export function defineScale(define: Define): void {
         doing: 'Scaling',
         async note(changed) {
           warnOfSoleMember(context, changed);
-          return undefined;
+          return effectLines(changed)[0];
         },
         done: (tenant) => `Tenant "${tenantId}" has ${plural(tenant.members.length, 'member')}`,
       });

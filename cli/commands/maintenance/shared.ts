@@ -3,6 +3,7 @@ import type { PaceOptions } from '../../options/waiting.ts';
 
 export const specRequest = (
   tenantId: string,
-  spec: Readonly<Record<string, unknown>>,
+  spec: object,
   { fast }: Pick<PaceOptions, 'fast'>,
-) => requestFor('patchTenant', { tenantId, body: { spec, ...(fast && { fast }) } });
+  query: { readonly ifPlan?: string } = {},
+) => requestFor('patchTenant', { tenantId, query, body: { spec, ...(fast && { fast }) } });

@@ -1,8 +1,9 @@
+import type { TenantDocument } from '../../../client/api/documents.ts';
 import { requestFor } from '../../../client/api/request.ts';
-import { mistakesIn, verdictsOn } from '../../apply/dry-run.ts';
-import { refuseMistakes } from '../../apply/mistakes.ts';
+import type { UnreadableTenant } from '../../../client/nanny-error.ts';
+import { type Step, stepsOf, verdictsOn } from '../../apply/dry-run.ts';
 import { checkMoved } from '../../apply/moved.ts';
-import { type ApplyPlan, inFile, type PlannedChange, planApply } from '../../apply/plan.ts';
+import { inFile } from '../../apply/places.ts';
 import type { Stated } from '../../apply/read.ts';
 import { planLines } from '../../apply/show.ts';
 import { unfinishedOperations } from '../../apply/unfinished.ts';
@@ -12,9 +13,8 @@ import { listTenants } from '../../deployment/list-tenants.ts';
 import { listedTeam, requireNamesOf } from '../../deployment/team.ts';
 import { type Changed, follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { examples, notes } from '../../output/help-text.ts';
-import { keptLines } from '../../output/kept-values.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
-import { askToChange, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
+import { clientLines, confirmPlans, keptLines } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
@@ -25,7 +25,7 @@ interface ApplyOptions extends WaitOptions {
   readonly yes?: boolean;
 }
 
-interface Outcome extends Omit<PlannedChange, 'requests'> {
+interface Outcome extends ReturnType<typeof summaryOf> {
   readonly operation?: Changed['operation'];
   /** Fields that can be changed only after `operation`: without --wait the next `apply` does it. */
   readonly left?: readonly string[];
@@ -57,83 +57,82 @@ export function defineApply(define: Define): void {
               'Omitted fields keep their values, and so do fields that the control plane has changed by itself, such as a raised quota. "users" replaces all users of its tenant. Tenants that are not in the file are listed but not changed. If the API would refuse any change, nothing is changed and the exit code is 1, also with --dry-run.',
             ),
         ),
-    // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
-    async (context, options) => {
-      if (options.file === undefined) throw new UsageError('Specify a file: nanny apply -f tenants.yaml');
-      // Loaded lazily because it imports the YAML parser.
-      const { readTenants } = await import('../../apply/read.ts');
-      const entries = await readTenants(options.file);
-      const stated = new Map(entries.map((entry) => [entry.tenantId, entry]));
-      const api = await context.api();
-      const { items, unreadable } = await listTenants(api);
-      requireNamesOf(await listedTeam(api), entries);
-      // Otherwise the plan would offer to create a tenant that exists.
-      const blocked = unreadable.find(({ tenantId }) => stated.has(tenantId));
-      if (blocked !== undefined) {
-        throw new CliError(`Nothing was changed. ${blocked.problem}`, { code: 'stored-record-invalid' });
-      }
-      const plan = planApply(entries, items, await catalogOf(api));
-      refuseMistakes(plan.mistakes);
-      const changing = plan.steps.filter(({ action }) => action !== 'none');
-      const verdicts = await verdictsOn(context, api, changing);
-      const existing = new Map(items.map((tenant) => [tenant.tenantId, tenant]));
-      for (const text of checkMoved(plan.steps, existing, verdicts)) context.progress(`Warning: ${text}`);
-      refuseMistakes(mistakesIn(verdicts, stated));
-      warnOfDeprecated(context, plan.versions);
-      for (const tenant of items)
-        for (const line of keptLines(plan.declared.get(tenant.tenantId) ?? {}, tenant))
-          context.progress(line);
-      let shortens = false;
-      for (const { tenantId, requests } of changing) {
-        const tenant = existing.get(tenantId);
-        if (tenant === undefined) continue;
-        const wanted = Object.assign({}, ...requests);
-        await warnOfCutOff(context, api, tenant, wanted);
-        if (await warnOfShortening(context, api, tenantId, wanted)) shortens = true;
-      }
-      const unfinished = options.wait && !options.dryRun ? await unfinishedOperations(api, plan, items) : [];
-      if (options.dryRun || changing.length + unfinished.length === 0) {
-        context.print(documentOf(plan, []), () => planLines(plan));
-        return changing.length === 0 ? exitCodes.done : exitCodes.differs;
-      }
-      for (const line of planLines(plan)) context.progress(line);
-      if (changing.length > 0) await askToChange(context, 'Apply these changes?', options, shortens);
-      const outcomes = await applyAll(context, api, changing, stated, options);
-      for (const operation of unfinished) {
-        const step = plan.steps.find(({ tenantId }) => tenantId === operation.tenantId)!;
-        context.progress(`Waiting for the ${operation.kind} of "${step.tenantId}"`);
-        outcomes.push(await attempt(step, stated, () => follow(context, api, operation, options)));
-      }
-      const failed = outcomes.filter(({ error }) => error !== undefined);
-      context.print(documentOf(plan, outcomes), () => resultLines(outcomes, options));
-      return failed.length === 0 ? exitCodes.done : exitCodes.failed;
-    },
+    apply,
   );
 }
 
-async function catalogOf(api: Api): Promise<{ default: string; offered: string[] }> {
-  const known = await api.call('getVersions');
-  return { default: known.default, offered: known.offered.map(({ version }) => version) };
+async function apply(context: CommandContext, options: ApplyOptions): Promise<number> {
+  if (options.file === undefined) throw new UsageError('Specify a file: nanny apply -f tenants.yaml');
+  // Loaded lazily because it imports the YAML parser.
+  const { readTenants } = await import('../../apply/read.ts');
+  const entries = await readTenants(options.file);
+  const api = await context.api();
+  const { items, unreadable } = await listTenants(api);
+  requireNamesOf(await listedTeam(api), entries);
+  const named = new Set(entries.map(({ tenantId }) => tenantId));
+  requireReadable(unreadable.filter(({ tenantId }) => named.has(tenantId)));
+  const steps = await plan(context, entries, new Map(items.map((tenant) => [tenant.tenantId, tenant])));
+  const others = items.map(({ tenantId }) => tenantId).filter((tenantId) => !named.has(tenantId));
+  const changing = steps.filter(({ action }) => action !== 'none');
+  const unfinished = options.wait && !options.dryRun ? await unfinishedOperations(api, steps, items) : [];
+  if (options.dryRun || changing.length + unfinished.length === 0) {
+    context.print(documentOf(steps, others, []), () => planLines(steps, others));
+    return changing.length === 0 ? exitCodes.done : exitCodes.differs;
+  }
+  for (const line of planLines(steps, others)) context.progress(line);
+  if (changing.length > 0) await confirmPlans(context, 'Apply these changes?', changing, options);
+  const outcomes = await applyAll(context, api, changing, options);
+  for (const operation of unfinished) {
+    const step = steps.find(({ tenantId }) => tenantId === operation.tenantId)!;
+    context.progress(`Waiting for the ${operation.kind} of "${step.tenantId}"`);
+    outcomes.push(await attempt(step, () => follow(context, api, operation, options)));
+  }
+  const failed = outcomes.filter(({ error }) => error !== undefined);
+  context.print(documentOf(steps, others, outcomes), () => resultLines(outcomes, options));
+  return failed.length === 0 ? exitCodes.done : exitCodes.failed;
+}
+
+function requireReadable([blocked]: readonly UnreadableTenant[]): void {
+  if (blocked)
+    throw new CliError(`Nothing was changed. ${blocked.problem}`, { code: 'stored-record-invalid' });
+}
+
+/** Gets the API's plan for each tenant, and prints its warnings. @throws CliError if any would be refused */
+async function plan(
+  context: CommandContext,
+  entries: readonly Stated[],
+  tenants: ReadonlyMap<string, TenantDocument>,
+): Promise<Step[]> {
+  const api = await context.api();
+  const verdicts = await verdictsOn(context, api, entries, tenants);
+  for (const text of checkMoved(verdicts)) context.progress(`Warning: ${text}`);
+  const steps = stepsOf(entries, verdicts);
+  const versionOf = ({ tenantId, changes }: Step) =>
+    String(changes.find(({ field }) => field === 'version')?.to ?? tenants.get(tenantId)?.spec.version);
+  warnOfDeprecated(context, steps.filter(({ entry }) => 'version' in Object(entry.spec)).map(versionOf));
+  for (const step of steps)
+    for (const line of [...keptLines(step.tenantId, step), ...(await clientLines(api, step.tenantId, step))])
+      context.progress(line);
+  return steps;
 }
 
 /** Sends all requests first so that the operations run concurrently, then waits for each in turn. */
 async function applyAll(
   context: CommandContext,
   api: Api,
-  steps: readonly PlannedChange[],
-  stated: ReadonlyMap<string, Stated>,
+  steps: readonly Step[],
   options: ApplyOptions,
 ): Promise<Outcome[]> {
   const begun: Outcome[] = [];
-  for (const step of steps) begun.push(await attempt(step, stated, () => send(context, api, step, 0)));
+  for (const step of steps) begun.push(await attempt(step, () => send(context, api, step, 0)));
   if (!options.wait) {
     // etcd gets a change of its users within seconds, and clients depend on it.
     for (const [index, { operation }] of begun.entries()) {
       if (operation?.kind !== 'update' || operation.endedAt !== undefined) continue;
-      begun[index] = await attempt(steps[index]!, stated, () => follow(context, api, operation, options));
+      begun[index] = await attempt(steps[index]!, () => follow(context, api, operation, options));
     }
     return begun.map((outcome, index) => {
-      const left = steps[index]!.requests.slice(1).flatMap((request) => Object.keys(request));
+      const left = steps[index]!.requests.slice(1).flatMap(({ spec }) => Object.keys(spec));
       return outcome.error === undefined && left.length > 0 ? { ...outcome, left } : outcome;
     });
   }
@@ -146,7 +145,7 @@ async function applyAll(
     }
     context.progress(`${step.action === 'create' ? 'Creating' : 'Changing'} "${step.tenantId}"`);
     ended.push(
-      await attempt(step, stated, async () => {
+      await attempt(step, async () => {
         let operation = await follow(context, api, outcome.operation!, options);
         for (let next = 1; next < step.requests.length; next++) {
           operation = await follow(context, api, await send(context, api, step, next), options);
@@ -158,13 +157,9 @@ async function applyAll(
   return ended;
 }
 
-async function send(
-  context: CommandContext,
-  api: Api,
-  { tenantId, action, requests }: PlannedChange,
-  index: number,
-) {
-  const request = { tenantId, body: { spec: requests[index] } };
+async function send(context: CommandContext, api: Api, { tenantId, action, requests }: Step, index: number) {
+  const { spec, ifPlan } = requests[index]!;
+  const request = { tenantId, query: { ifPlan }, body: { spec } };
   const changed = await api.call(
     action === 'create'
       ? requestFor('putTenant', { ...request, query: { ifAbsent: 'true' } })
@@ -175,28 +170,25 @@ async function send(
 }
 
 /** A tenant may have changed since the dry run. If its request fails, the others are still changed. */
-async function attempt(
-  { requests: _, ...step }: PlannedChange,
-  stated: ReadonlyMap<string, Stated>,
-  act: () => Promise<Changed['operation']>,
-): Promise<Outcome> {
+async function attempt(step: Step, act: () => Promise<Changed['operation']>): Promise<Outcome> {
   try {
-    return { ...step, operation: await act() };
+    return { ...summaryOf(step), operation: await act() };
   } catch (error) {
     if (!(error instanceof CliError) || fatal.includes(error.code)) throw error;
-    const entry = stated.get(step.tenantId)!;
     const message = error.problems.reduce(
       (text, problem) =>
-        text.replace(`${problem.field} ${problem.message}`, () => inFile(entry, problem).text),
+        text.replace(`${problem.field} ${problem.message}`, () => inFile(step.entry, problem).text),
       error.message,
     );
-    return { ...step, error: { code: error.code, message } };
+    return { ...summaryOf(step), error: { code: error.code, message } };
   }
 }
 
-function documentOf({ steps, others }: ApplyPlan, outcomes: readonly Outcome[]) {
+const summaryOf = ({ tenantId, action, changes, effects }: Step) => ({ tenantId, action, changes, effects });
+
+function documentOf(steps: readonly Step[], others: readonly string[], outcomes: readonly Outcome[]) {
   const byName = new Map(outcomes.map((outcome) => [outcome.tenantId, outcome]));
-  return { items: steps.map(({ requests: _, ...step }) => byName.get(step.tenantId) ?? step), others };
+  return { items: steps.map((step) => byName.get(step.tenantId) ?? summaryOf(step)), others };
 }
 
 function resultLines(outcomes: readonly Outcome[], { wait }: ApplyOptions): string[] {

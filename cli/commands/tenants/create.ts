@@ -1,5 +1,5 @@
 import { shortTime } from '../../../client/text/spans.ts';
-import type { SpecInput } from '../../../contracts/api/requests/spec-input.ts';
+import { changesText } from '../../apply/show.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
@@ -14,9 +14,9 @@ import {
 import { plural } from '../../output/format.ts';
 import { examples } from '../../output/help-text.ts';
 import { uploadForImport } from '../../snapshot/upload.ts';
-import { CliError } from '../../system/errors.ts';
+import { CliError, UsageError } from '../../system/errors.ts';
 import type { ConfirmOptions } from '../../terminal/confirm.ts';
-import { askToChange, confirmChange, findTenant } from '../../terminal/confirm-change.ts';
+import { confirmChange, effectLines, planOf } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecation } from '../../terminal/deprecations.ts';
@@ -33,7 +33,7 @@ function statusLine({ tenant: { tenantId, phase }, operation }: Changed): string
     : progressLine(operation);
 }
 
-/** Never changes a tenant that the command has not read, unless `--yes` is given. */
+/** Creates the tenant, or else changes it by a confirmed plan. */
 async function createOrChange(
   context: CommandContext,
   tenantId: string,
@@ -41,28 +41,28 @@ async function createOrChange(
   options: CreateOptions,
 ): Promise<{ changed: Changed; isChange: boolean }> {
   const api = await context.api();
-  const put = (query: { ifAbsent?: 'true' } = {}) => api.call('putTenant', { tenantId, body, query });
-  if (options.ifAbsent) return { changed: await put({ ifAbsent: 'true' }), isChange: false };
-  const declared = Object.fromEntries(
-    Object.entries(body.spec).filter(([, value]) => value !== undefined),
-  ) as SpecInput;
-  if (Object.keys(declared).length === 0) return { changed: await put(), isChange: false };
-
-  let tenant = await findTenant(api, tenantId);
-  if (tenant === undefined) {
-    try {
-      return { changed: await put({ ifAbsent: 'true' }), isChange: false };
-    } catch (error) {
-      if (!(error instanceof CliError) || error.code !== 'already-exists') throw error;
-    }
-    tenant = await findTenant(api, tenantId);
+  const put = (query: { ifAbsent?: 'true'; ifPlan?: string }) =>
+    api.call('putTenant', { tenantId, query, body });
+  const isPlain = Object.values(body.spec).every((value) => value === undefined) && !options.ifAbsent;
+  try {
+    const changed = await put(isPlain ? {} : { ifAbsent: 'true' });
+    for (const line of effectLines(changed)) context.progress(line);
+    return { changed, isChange: false };
+  } catch (error) {
+    if (options.ifAbsent || !(error instanceof CliError) || error.code !== 'already-exists') throw error;
   }
-  if (tenant === undefined) {
-    context.progress(`Tenant "${tenantId}" already exists, but cannot be read, so the changes are unknown.`);
-    await askToChange(context, 'Change it?', options, true);
+  const wish = { action: 'declare', spec: body.spec } as const;
+  const plan = await planOf(api, tenantId, wish);
+  if (plan && plan.requests.length > 1) {
+    throw new UsageError(
+      `Nothing was changed. The version changes in an operation of its own. To run both: nanny update ${tenantId} --wait, with the same options.`,
+    );
   }
-  const isChange = tenant === undefined || (await confirmChange(context, api, tenant, declared, options));
-  return { changed: await put(), isChange };
+  if (plan?.action === 'change')
+    context.progress(`Tenant "${tenantId}" already exists. Changes: ${changesText('change', plan.changes)}`);
+  const [request] = await confirmChange(context, tenantId, wish, plan, options);
+  // The whole declaration is sent, so that the answer names any operation that still works on it.
+  return { changed: await put(request?.query ?? { ifPlan: 'none' }), isChange: request !== undefined };
 }
 
 export function defineCreate(define: Define): void {
@@ -105,7 +105,7 @@ export function defineCreate(define: Define): void {
       if (options.wait) {
         context.progress(`${isChange ? 'Changing' : 'Creating'} "${tenantId}"`);
         const operation = await follow(context, api, changed.operation, options);
-        changed = { tenant: await api.call('getTenant', { tenantId }), operation };
+        changed = { ...changed, tenant: await api.call('getTenant', { tenantId }), operation };
       }
       const took = shortTime(context.world.now().getTime() - begin);
       context.print(changed, () =>

@@ -1,8 +1,10 @@
+import { describeShortened, shortenedBy } from '../../../contracts/api/backups/shortened.ts';
 import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.ts';
 import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../terminal/confirm.ts';
-import { warnOfShortening } from '../../terminal/confirm-change.ts';
+import { findTenant, unlessRefused } from '../../terminal/confirm-change.ts';
+import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 
 export function defineDelete(define: Define): void {
@@ -25,7 +27,7 @@ export function defineDelete(define: Define): void {
         );
       }
       const api = await context.api();
-      await warnOfShortening(context, api, tenantId, 'deletion');
+      await warnOfShortening(context, tenantId);
       let { operation } = await api.call('deleteTenant', {
         tenantId,
         ...(options.finalBackup ? {} : { query: { finalBackup: 'false' } }),
@@ -39,4 +41,18 @@ export function defineDelete(define: Define): void {
       ]);
     },
   );
+}
+
+/** Prints which monthly snapshots expire sooner after the deletion. */
+async function warnOfShortening(context: CommandContext, tenantId: string): Promise<void> {
+  const api = await context.api();
+  const spec = (await findTenant(api, tenantId))?.spec;
+  if (!spec?.monthlyBackups) return;
+  const list = await unlessRefused(api.call('listBackups', { tenantId }));
+  const shortened = shortenedBy(list?.backups ?? [], spec, 'deletion', context.world.now());
+  if (shortened.length > 0)
+    context.progress(
+      `Warning: ${describeShortened(shortened)}. To keep one: nanny backup keep ${tenantId} ${shortened.at(-1)!.backupId} --keep 1y`,
+    );
+  else if (list === undefined) context.progress(`Warning: backups of "${tenantId}" may expire sooner.`);
 }

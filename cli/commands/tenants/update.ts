@@ -1,8 +1,6 @@
-import type { TenantDocument } from '../../../client/api/documents.ts';
 import { requestFor } from '../../../client/api/request.ts';
-import { changedFields, type SpecInput } from '../../../contracts/api/requests/spec-input.ts';
+import type { SpecInput } from '../../../contracts/api/requests/spec-input.ts';
 import type { Labels } from '../../../contracts/spec/labels.ts';
-import { sequentialRequests } from '../../apply/plan.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
 import { addsLabels } from '../../options/labels.ts';
@@ -11,7 +9,7 @@ import { type Changed, follow, type PaceOptions, progressLine, withPace } from '
 import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
-import { askToChange, findTenant, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
+import { type ConfirmedRequest, confirmChange, planOf, type Wish } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
@@ -53,21 +51,20 @@ export function defineUpdate(define: Define): void {
           'Specify what to change, such as --size medium or --deletion-protection. For all options: nanny update --help',
         );
       }
-      const spec: SpecInput = await withClientCaFiles(context.world, typed);
-      const api = await context.api();
-      const before = await findTenant(api, tenantId);
-      const requests = before === undefined ? [spec] : requestsFor(spec, before);
-      if (requests.length > 1 && !options.wait) {
+      const wish = wishOf(await withClientCaFiles(context.world, typed), options);
+      const plan = await planOf(await context.api(), tenantId, wish);
+      if (plan && plan.requests.length > 1 && !options.wait) {
         throw new UsageError(
           'Nothing was changed. The version changes in an operation of its own, after the scale or resize. Add --wait to run both, or change the version separately.',
         );
       }
-      if (before !== undefined) await confirmRisks(context, before, spec, options);
+      const requests = await confirmChange(context, tenantId, wish, plan, options);
       const lines: string[] = [];
       let changed: Changed | undefined;
       for (const request of requests) {
-        const { answer, line } = await send(context, tenantId, request, options);
-        if ('version' in request) warnOfDeprecated(context, [answer.tenant.spec.version]);
+        const labelChanges = changed ? undefined : wish.labelChanges;
+        const { answer, line } = await send(context, tenantId, request, labelChanges, options);
+        if ('version' in request.spec) warnOfDeprecated(context, [answer.tenant.spec.version]);
         lines.push(line);
         changed = answer;
       }
@@ -80,42 +77,25 @@ export function defineUpdate(define: Define): void {
   );
 }
 
-function requestsFor(spec: SpecInput, { spec: current, operation, aside = [] }: TenantDocument): SpecInput[] {
-  const names = changedFields(spec, current);
-  const { version, ...others } = spec;
-  if (version !== undefined && names.includes('version'))
-    return sequentialRequests(spec, names).length > 1 ? [others, { version }] : [spec];
-  // Sending the current version would replace the members that run an older image, which is the job of "nanny upgrade".
-  return [operation, ...aside].some((each) => each?.kind === 'patch') ? [spec] : [others];
-}
-
-async function confirmRisks(
-  context: CommandContext,
-  tenant: TenantDocument,
-  spec: SpecInput,
-  options: ConfirmOptions,
-): Promise<void> {
-  const api = await context.api();
-  const cutsOff = await warnOfCutOff(context, api, tenant, spec);
-  const shortens = await warnOfShortening(context, api, tenant.tenantId, spec);
-  const opens = spec.auth === 'off' && tenant.spec.auth === 'on';
-  if (opens)
-    context.progress('Warning: without authentication, every client can read all keys and remove members.');
-  if (cutsOff || shortens || opens) await askToChange(context, 'Change it?', options, shortens || opens);
+function wishOf(spec: SpecInput, { label }: UpdateOptions): Wish {
+  const { labels, ...others } = spec;
+  return {
+    action: 'change',
+    ...(labels && addsLabels(label) ? { spec: others, labelChanges: labels } : { spec }),
+  };
 }
 
 /** Sends one request, and with --wait follows its operation. */
 async function send(
   context: CommandContext,
   tenantId: string,
-  spec: SpecInput,
+  { spec, query }: ConfirmedRequest,
+  labelChanges: Wish['labelChanges'],
   options: UpdateOptions,
 ): Promise<{ answer: Changed; line: string }> {
   const api = await context.api();
-  const { labels, ...others } = spec;
-  const change = labels && addsLabels(options.label) ? { spec: others, labelChanges: labels } : { spec };
-  const body = { ...change, ...(options.fast && { fast: true }) };
-  const { status, body: answer } = await api.exchange(requestFor('patchTenant', { tenantId, body }));
+  const body = { spec, ...(labelChanges && { labelChanges }), ...(options.fast && { fast: true }) };
+  const { status, body: answer } = await api.exchange(requestFor('patchTenant', { tenantId, query, body }));
   const { endedAt, message } = answer.operation;
   if (endedAt !== undefined)
     return { answer, line: `Tenant "${tenantId}": ${status === 200 ? 'nothing to change' : message}.` };
@@ -129,5 +109,5 @@ async function send(
   const line = isUpdate
     ? `Tenant "${tenantId}": ${message}.`
     : `The ${operation.kind} of "${tenantId}" has succeeded.`;
-  return { answer: { tenant, operation }, line };
+  return { answer: { ...answer, tenant, operation }, line };
 }

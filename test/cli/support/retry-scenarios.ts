@@ -144,7 +144,7 @@ export const commandLines: Readonly<Record<string, Prepare | undefined>> = {
   'update acme --recovery approve': undefined,
   'user list acme': undefined,
   'user set acme app --prefix /app/': undefined,
-  'user remove acme alice': issued,
+  'user remove acme alice --yes': issued,
   'label acme team=a': undefined,
   'apply -f tenants.yaml --yes': withManifest,
   'delete acme --yes': undefined,

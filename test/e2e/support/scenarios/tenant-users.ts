@@ -43,7 +43,7 @@ export async function makeUsers(cloud: TestCloud, tenantId: string): Promise<voi
 
 /** Runs `nanny user set`, which returns when etcd has the change. */
 export async function setUser({ cliBelow }: TestCloud, tenantId: string, user: string, ...options: string[]) {
-  const { code, stderr } = await cliBelow('user', 'set', tenantId, user, ...options);
+  const { code, stderr } = await cliBelow('user', 'set', tenantId, user, '--yes', ...options);
   if (code !== 0) throw new Error(stderr);
 }
 
