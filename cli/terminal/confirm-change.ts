@@ -24,7 +24,12 @@ export const unlessRefused = <T>(read: Promise<T>): Promise<T | undefined> =>
 export const findTenant = (api: Api, tenantId: string): Promise<TenantDocument | undefined> =>
   unlessRefused(api.call('getTenant', { tenantId }));
 
-const causes = { repair: 'A repair', autoscale: 'Autoscaling', 'fleet-patch': 'A fleet patch' } as const;
+const causes = {
+  repair: 'A repair',
+  autoscale: 'Autoscaling',
+  'fleet-patch': 'A fleet patch',
+  user: 'A user',
+} as const;
 
 export const keptLines = (tenantId: string, { kept }: Plan): string[] =>
   kept.map(

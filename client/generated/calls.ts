@@ -650,6 +650,8 @@ export interface Schemas {
       read?: Array<string>;
       write?: Array<string>;
     } | null>;
+    keepHigher?: boolean;
+    whenIdle?: boolean;
   };
   DryRunRequest: {
     changes: Array<{
@@ -709,6 +711,8 @@ export interface Schemas {
         read?: Array<string>;
         write?: Array<string>;
       } | null>;
+      keepHigher?: boolean;
+      whenIdle?: boolean;
       tenantId: string;
       laterSpec?: {
         members?: 1 | 3 | 5;
@@ -2038,7 +2042,7 @@ export interface Schemas {
       field: string;
       declared: unknown;
       value: unknown;
-      cause: "repair" | "autoscale" | "fleet-patch";
+      cause: "repair" | "autoscale" | "fleet-patch" | "user";
     }>;
     effects: Array<Schemas['Effect']>;
     requests: Array<{

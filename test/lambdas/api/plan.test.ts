@@ -124,6 +124,35 @@ describe('a plan', () => {
     { requiredKeys: [] },
   );
 
+  test('with keepHigher keeps what a user has raised, and still raises what is too low', async () => {
+    const { plan } = await withTenant({ size: 'large' });
+    const wish = { action: 'declare', spec: { size: 'small', quotaMiB: 3000 } };
+    expect((await plan(wish)).requests).toMatchObject([{ spec: wish.spec }]);
+    const { kept, requests } = await plan({ ...wish, keepHigher: true });
+    expect(kept).toEqual([{ field: 'size', declared: 'small', value: 'large', cause: 'user' }]);
+    expect(requests.map(({ spec }) => spec)).toEqual([{ quotaMiB: 3000 }]);
+  });
+
+  test('with whenIdle has the effects of a change that must wait, but no uncertain refusal', async () => {
+    const { world, plan } = await withTenant({ version: '3.5' });
+    Object.assign(world.deps.versions, { offered: ['3.5.37', '3.6.18', '3.7.5'] });
+    await world.send('PATCH', path, { spec: { version: '3.6' } });
+    const wish = { action: 'declare', spec: { members: 5 } };
+    expect((await plan(wish)).code).toBe('operation-under-way');
+    expect(codesOf(await plan({ ...wish, whenIdle: true }))).toEqual(['raises-price']);
+    const twoSteps = { action: 'declare', spec: { version: '3.7' }, whenIdle: true };
+    expect((await plan(twoSteps)).code).toBe('operation-under-way');
+  });
+
+  test('of a declaration is refused like PUT if its users would lock out a certificate', async () => {
+    const { world, plan } = await withTenant({ auth: 'off' });
+    await world.send('POST', `${path}/credentials`, { user: 'bob' });
+    const spec = { auth: 'on', users };
+    const { detail } = (await world.send('PUT', path, { spec })).body;
+    expect(detail).toContain('"users" lacks bob');
+    expect(await plan({ action: 'declare', spec })).toMatchObject({ detail });
+  });
+
   test('writes nothing, and foretells the refusal or the changes of its request', async () => {
     const property = fc.asyncProperty(specs, fc.constantFrom('change', 'declare'), async (spec, action) => {
       const { world, ask, specNow } = await withTenant();

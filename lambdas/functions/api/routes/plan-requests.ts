@@ -1,11 +1,12 @@
 /** Turns a wanted spec into the requests that give it to an existing tenant. */
+import { compareValues } from '../../../../contracts/api/requests/adjustments.ts';
 import type { VersionCatalog } from '../../../../contracts/api/requests/choose-version.ts';
 import { keptValues } from '../../../../contracts/api/requests/declaration.ts';
 import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
 import { changedFields, readSpec, type SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
 import { readFields } from '../../../../contracts/api/values/fields.ts';
 import type { FieldProblem } from '../../../../contracts/lib/errors.ts';
-import { type FieldName, isWork } from '../../../../contracts/spec/spec.ts';
+import { type FieldName, isWork, type TenantSpec } from '../../../../contracts/spec/spec.ts';
 import { deferredOf, wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Plan } from './plan-schema.ts';
@@ -25,11 +26,24 @@ export function readWanted(raw: unknown, versions: VersionCatalog) {
   return { input, problems: [...typed.problems, ...problems] };
 }
 
+/** The tenant's values that are above the declared ones. While it is autoscaled, its size is nobody's choice. */
+function higherValues(input: SpecInput, spec: TenantSpec) {
+  const names = ['storageGiB', 'quotaMiB', ...(spec.autoscale ? [] : (['size'] as const))] as const;
+  const higher = names.filter((name) => compareValues(name, input[name] ?? spec[name], spec[name]) < 0);
+  return Object.fromEntries(higher.map((name) => [name, spec[name]]));
+}
+
 /** Only the fields that differ are sent. @throws InvalidRequestError */
-export function requestsToDeclare(tenant: TenantRecord, raw: unknown, versions: VersionCatalog): Requests {
+export function requestsToDeclare(
+  tenant: TenantRecord,
+  raw: unknown,
+  versions: VersionCatalog,
+  keepHigher = false,
+): Requests {
   const spec = wantedSpec(tenant);
   const { input, problems } = readWanted(raw, versions);
-  const kept = keptValues(input, { ...tenant, spec });
+  const adjusted = keptValues(input, { ...tenant, spec });
+  const kept: typeof adjusted = { ...adjusted, ...(keepHigher && higherValues(input, spec)) };
   const wanted = { ...input, ...kept };
   const changed = changedFields(wanted, spec);
   // A declaration may repeat a value that no request can set now, such as a version that is no longer offered.
@@ -39,17 +53,15 @@ export function requestsToDeclare(tenant: TenantRecord, raw: unknown, versions: 
     versions,
   ).problems.map(fieldOf);
   refuseProblems(problems.filter((problem) => !held.includes(fieldOf(problem))));
+  // Without the declared users, turning authentication on would create others instead of being refused.
+  const isSent = (name: FieldName) =>
+    changed.includes(name) || (name === 'users' && changed.includes('auth'));
   return {
-    specs:
-      changed.length === 0
-        ? []
-        : inOrder(
-            only(wanted, (name) => changed.includes(name)),
-            changed,
-          ),
+    specs: changed.length === 0 ? [] : inOrder(only(wanted, isSent), changed),
     kept: Object.entries(kept).map(([field, value]) => {
       const name = field as keyof typeof kept;
-      return { field, declared: input[name], value, cause: tenant.adjustments![name]!.cause };
+      const cause = adjusted[name] === value ? tenant.adjustments![name]!.cause : 'user';
+      return { field, declared: input[name], value, cause };
     }),
   };
 }

@@ -36,7 +36,7 @@ export const planSchema = z.strictObject({
         field: z.string(),
         declared: z.unknown(),
         value: z.unknown(),
-        cause: adjustmentsSchema.shape.size.unwrap().shape.cause,
+        cause: z.enum([...adjustmentsSchema.shape.size.unwrap().shape.cause.options, 'user']),
       }),
     )
     .describe('The declared fields that keep the value that the control plane has chosen since.'),

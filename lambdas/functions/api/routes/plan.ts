@@ -6,6 +6,7 @@ import type { FieldName } from '../../../../contracts/spec/spec.ts';
 import { managedUserSchema, permissionsSchema } from '../../../../contracts/spec/users.ts';
 import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
+import { ApiError } from '../../../api-kit/problem.ts';
 import { type DryRunContext, rehearse, withoutEffects, withRecord } from '../../../api-kit/rehearsal.ts';
 import { addToSum } from '../../../api-kit/sum-of-changes.ts';
 import { defaultsFor } from '../../../api-kit/tenant-defaults.ts';
@@ -31,6 +32,14 @@ export const wishWith = <Spec extends z.ZodType>(spec: Spec) =>
     labelChanges: patchBodySchema.shape.labelChanges.describe('With `change`.'),
     // A password's hash would let a viewer test guesses.
     users: z.record(managedUserSchema, permissionsSchema.nullable()).optional().describe('With `users`.'),
+    keepHigher: z
+      .boolean()
+      .optional()
+      .describe('With `declare`: a higher `size`, `storageGiB` or `quotaMiB` is kept, whoever has set it.'),
+    whenIdle: z
+      .boolean()
+      .optional()
+      .describe('If another operation is in the way, plans for the time after it where that is possible.'),
   });
 
 const uncheckedWish = wishWith(z.unknown());
@@ -64,7 +73,26 @@ export interface Planned {
 }
 
 /** @throws what one of the requests would be refused with */
-export async function planFor(context: DryRunContext, tenantId: string, wish: Wish): Promise<Planned> {
+export async function planFor(
+  context: DryRunContext,
+  tenantId: string,
+  { whenIdle, ...wish }: Wish,
+): Promise<Planned> {
+  try {
+    return await planNow(context, tenantId, wish);
+  } catch (error) {
+    const isBusy = error instanceof ApiError && error.code === 'operation-under-way';
+    const tenant = whenIdle && isBusy && (await context.deps.store.get(tenantId));
+    if (!tenant) throw error;
+    // The record does not have the operation's result yet, so a refusal for that time is not certain.
+    const idle = { ...context, deps: withRecord(context.deps, finished(tenant)) };
+    return planNow(idle, tenantId, wish).catch((later) =>
+      Promise.reject(later instanceof ApiError ? error : later),
+    );
+  }
+}
+
+async function planNow(context: DryRunContext, tenantId: string, wish: Wish): Promise<Planned> {
   const before = await context.deps.store.get(tenantId);
   const { route, bodies, kept } = requestsFor(before, wish, context.deps.versions);
   const steps: Awaited<ReturnType<typeof rehearseStep>>[] = [];
@@ -85,12 +113,18 @@ export async function planFor(context: DryRunContext, tenantId: string, wish: Wi
 }
 
 /** The bodies have every part of the wish, so that the route refuses one that it does not take. */
-function requestsFor(tenant: TenantRecord | undefined, { action, ...body }: Wish, versions: VersionCatalog) {
+function requestsFor(
+  tenant: TenantRecord | undefined,
+  { action, keepHigher, ...body }: Wish,
+  versions: VersionCatalog,
+) {
   if (action === 'users') return { route: changeUsers, bodies: [body], kept: [] };
   if (action === 'create' || tenant === undefined)
     return { route: action === 'change' ? patchTenant : putTenant, bodies: [body], kept: [] };
-  const divide = action === 'declare' ? requestsToDeclare : requestsToChange;
-  const { specs, kept } = divide(tenant, body.spec, versions);
+  const { specs, kept } =
+    action === 'declare'
+      ? requestsToDeclare(tenant, body.spec, versions, keepHigher)
+      : requestsToChange(tenant, body.spec, versions);
   const bodies = specs.map((spec, index) => (index === 0 ? { ...body, spec } : { spec }));
   return { route: patchTenant, bodies, kept };
 }
