@@ -10,7 +10,7 @@ export interface AdjustedTenant {
 
 /**
  * The declared fields that the control plane has changed since, with the values that apply instead of the declared
- * ones. PUT, `nanny create` and `nanny apply` share this rule.
+ * ones.
  */
 export function keptValues(declared: SpecInput, tenant: AdjustedTenant): Pick<SpecInput, AdjustedField> {
   return Object.fromEntries(
