@@ -1,6 +1,6 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Answer } from '../../client/api/request.ts';
-import { maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
+import { hasPrivateKey, isTooDeep, maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { type Mistake, refuseMistakes } from './mistakes.ts';
@@ -26,19 +26,29 @@ export function declaredIn({ spec, isStatus }: Stated, tenant: TenantDocument | 
     : (spec as object);
 }
 
-/** Asks the API what each declaration would do, after those before it. @throws CliError for one that is too large */
+/** The API would refuse the whole list for one such spec, and a key must not leave this machine. */
+function whyNotSent({ spec }: Stated): string | undefined {
+  const json = JSON.stringify({ changes: [{ spec }] });
+  if (hasPrivateKey(json)) return 'contains a private key, which was not sent. Keep only the certificate';
+  if (isTooDeep(json)) return 'is nested too deeply';
+  return bytesOf(spec) > maxSpecBytes
+    ? `is larger than the limit of ${maxSpecBytes / 1_000} kB for one tenant`
+    : undefined;
+}
+
+/** Asks the API what each declaration would do, after those before it. @throws CliError for one that cannot be sent */
 export async function verdictsOn(
   { progress }: Pick<JobContext, 'progress'>,
   api: Api,
   entries: readonly Stated[],
   tenants: ReadonlyMap<string, TenantDocument>,
 ): Promise<Verdict[]> {
-  const reason = {
-    field: 'spec',
-    message: `is larger than the limit of ${maxSpecBytes / 1_000} kB for one tenant`,
-  };
-  const large = entries.filter(({ spec }) => bytesOf(spec) > maxSpecBytes);
-  refuseMistakes(large.map((entry) => ({ entry, code: 'invalid-request', reason })));
+  refuseMistakes(
+    entries.flatMap((entry) => {
+      const message = whyNotSent(entry);
+      return message ? { entry, code: 'invalid-request', reason: { field: 'spec', message } } : [];
+    }),
+  );
   const wishes = entries.map((entry) => ({
     tenantId: entry.tenantId,
     action: 'declare' as const,

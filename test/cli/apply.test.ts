@@ -28,6 +28,16 @@ tenants:
 `;
 
 describe('nanny apply', () => {
+  test.each([
+    ['a private key', `clientCas: ["-----BEGIN EC PRIVATE KEY-----"]`, 'acme contains a private key'],
+    ['deep nesting', `labels: ${'['.repeat(30)}${']'.repeat(30)}`, 'acme is nested too deeply'],
+  ])('does not send a spec with %s, and names its tenant and file', async (_, field, message) => {
+    world.requests.length = 0;
+    const { code, err } = await world.run(['apply', '-f', save(`tenants: {acme: {${field}}}`)]);
+    expect([code, err]).toEqual([1, expect.stringMatching(new RegExp(`${message}.*tenants\\.yaml`))]);
+    expect(world.requests.filter(({ method }) => method !== 'GET')).toEqual([]);
+  });
+
   test('shows the difference with --dry-run, changes nothing and exits with 2', async () => {
     const { code, out } = await world.run(['apply', '-f', save(fleet), '--dry-run']);
     expect([code, out.split('\n')]).toEqual([

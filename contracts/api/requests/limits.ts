@@ -29,6 +29,9 @@ export function isTooDeep(json: string): boolean {
   return depth > maxDepth;
 }
 
+/** No request needs one. */
+export const hasPrivateKey = (json: string): boolean => /-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(json);
+
 export const shortened = (text: string, most: number): string =>
   text.length <= most ? text : `${text.slice(0, most - 1).toWellFormed()}…`;
 

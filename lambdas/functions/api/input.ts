@@ -1,7 +1,7 @@
 import type { HonoRequest } from 'hono';
 import * as z from 'zod';
 import { problemsOf, refuseProblems } from '../../../contracts/api/requests/issues.ts';
-import { isTooDeep, maxBodyBytes, maxDepth } from '../../../contracts/api/requests/limits.ts';
+import { hasPrivateKey, isTooDeep, maxBodyBytes, maxDepth } from '../../../contracts/api/requests/limits.ts';
 import { readFields } from '../../../contracts/api/values/fields.ts';
 import { type FieldProblem, InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { ulidSchema } from '../../../contracts/spec/names.ts';
@@ -116,7 +116,7 @@ function readBody(
       `The request has ${received}. Send JSON with "Content-Type: application/json".`,
     );
   }
-  if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) {
+  if (hasPrivateKey(text)) {
     throw new InvalidRequestError(
       'The request contains a private key, which the API never needs. The API has not stored it, but the key has left your machine: generate a new one.',
       [{ field: 'body', message: 'contains a private key' }],
