@@ -1,6 +1,6 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Answer } from '../../client/api/request.ts';
-import { hasPrivateKey, isTooDeep, maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
+import { hasPrivateKey, maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { type Mistake, refuseMistakes } from './mistakes.ts';
@@ -28,9 +28,8 @@ export function declaredIn({ spec, isStatus }: Stated, tenant: TenantDocument | 
 
 /** The API would refuse the whole list for one such spec, and a key must not leave this machine. */
 function whyNotSent({ spec }: Stated): string | undefined {
-  const json = JSON.stringify({ changes: [{ spec }] });
-  if (hasPrivateKey(json)) return 'contains a private key, which was not sent. Keep only the certificate';
-  if (isTooDeep(json)) return 'is nested too deeply';
+  if (hasPrivateKey(JSON.stringify(spec)))
+    return 'contains a private key, which was not sent. Keep only the certificate';
   return bytesOf(spec) > maxSpecBytes
     ? `is larger than the limit of ${maxSpecBytes / 1_000} kB for one tenant`
     : undefined;

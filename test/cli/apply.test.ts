@@ -28,13 +28,11 @@ tenants:
 `;
 
 describe('nanny apply', () => {
-  test.each([
-    ['a private key', `clientCas: ["-----BEGIN EC PRIVATE KEY-----"]`, 'acme contains a private key'],
-    ['deep nesting', `labels: ${'['.repeat(30)}${']'.repeat(30)}`, 'acme is nested too deeply'],
-  ])('does not send a spec with %s, and names its tenant and file', async (_, field, message) => {
+  test('does not send a private key, and names its tenant and file', async () => {
     world.requests.length = 0;
-    const { code, err } = await world.run(['apply', '-f', save(`tenants: {acme: {${field}}}`)]);
-    expect([code, err]).toEqual([1, expect.stringMatching(new RegExp(`${message}.*tenants\\.yaml`))]);
+    const file = save('tenants: {acme: {clientCas: ["-----BEGIN EC PRIVATE KEY-----"]}}');
+    const { code, err } = await world.run(['apply', '-f', file]);
+    expect([code, err]).toEqual([1, expect.stringMatching(/acme contains a private key.*tenants\.yaml/)]);
     expect(world.requests.filter(({ method }) => method !== 'GET')).toEqual([]);
   });
 
