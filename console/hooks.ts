@@ -46,11 +46,7 @@ export function usePoll<T>(key: string, read: () => Promise<T>, interval: PollIn
         delay = nextDelay({ minMs, maxMs }, delay, lost ? 'lost' : 'same');
         text = '';
         if (!lost)
-          setState(({ data }) => ({
-            key,
-            ...(data !== undefined && { data }),
-            problem: (error as Error).message,
-          }));
+          setState((last) => ({ ...(last.key === key && last), key, problem: (error as Error).message }));
       } finally {
         isReading = false;
       }

@@ -2,9 +2,12 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { api } from './client.ts';
 import { usePoll } from './hooks.ts';
 import { planRestore } from './model/actions.ts';
+import { withoutOptions } from './model/form-errors.ts';
 import type { Estimate } from './model/types.ts';
 
 const debounceMs = 400;
+
+export const revisionField = { name: 'to', label: 'Or a revision' };
 
 /**
  * Keeps the estimate of a restore in place up to date, because clients may go on writing.
@@ -27,7 +30,10 @@ export function useEstimate(tenantId: string, to: string | undefined, everyMs: n
     minMs: everyMs,
     maxMs: everyMs,
   });
-  return { estimate: data, problem };
+  return {
+    estimate: problem ? undefined : data,
+    problem: problem && withoutOptions(problem, [revisionField]),
+  };
 }
 
 /** Whether the number of lost revisions has grown since the first estimate that this component got. */

@@ -1,73 +1,97 @@
-import type { ClientFiles, ConnectionTexts } from '../../console/model/wire.ts';
+import type { TenantDocument } from '../../client/api/documents.ts';
+import type { ClientFiles, ClientOrder, ConnectionTexts } from '../../console/model/wire.ts';
 import {
   credentialFileNames,
   credentialFilesIn,
   withDnsName,
 } from '../../contracts/api/connection/connection.ts';
+import {
+  type ConnectionFormat,
+  defaultUser,
+  formats,
+  formatsWhere,
+} from '../../contracts/api/connection/formats.ts';
 import { renderConnection } from '../../contracts/api/connection/render.ts';
 import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
 import { currentConnection, issueClient } from '../credentials/client-files.ts';
+import { withEtcdUser } from '../credentials/client-user.ts';
+import { compactionWarning } from '../credentials/compaction-warning.ts';
 import type { Api } from '../deployment/api.ts';
 import { chosenOwnName, ownNamesOf } from '../options/endpoint-options.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 
-/** Formats that need no password besides the certificate. */
-const formats = ['env', 'etcdctl', 'kube-apiserver', 'json'] as const;
+/** Settings name the credentials in the working folder. */
+const paths = credentialFilesIn('');
 
-/**
- * The connection as `nanny connect` prints it, for credentials in the working folder.
- * @param dnsName one of the tenant's own names @default the built-in name
- */
+/** @param dnsName one of the tenant's own names @default the built-in name */
+async function connectionOf(api: Api, tenant: TenantDocument, dnsName: string | undefined) {
+  const present = await currentConnection(api, tenant.tenantId);
+  const own = chosenOwnName(tenant.tenantId, tenant, { endpoints: dnsName ? 'own' : 'dns', dnsName });
+  return {
+    ...(own === undefined ? present : withDnsName(present, own)),
+    ...(tenant.cellEndpoint && { hasCellEndpoint: true }),
+    ...httpOf(tenant.spec),
+  };
+}
+
+/** The connection in each format of `nanny connect`. */
 export async function connectionTexts(
   api: Api,
   tenantId: string,
   dnsName?: string,
 ): Promise<ConnectionTexts> {
-  const [present, tenant] = await Promise.all([
-    currentConnection(api, tenantId),
-    api.call('getTenant', { tenantId }),
-  ]);
-  const own = chosenOwnName(tenantId, tenant, { endpoints: dnsName ? 'own' : 'dns', dnsName });
-  const connection = {
-    ...(own === undefined ? present : withDnsName(present, own)),
-    ...(tenant.cellEndpoint && { hasCellEndpoint: true }),
-  };
-  const { httpPort } = httpOf(tenant.spec);
+  const tenant = await api.call('getTenant', { tenantId });
+  const connection = await connectionOf(api, tenant, dnsName);
+  const { httpPort, endpoints, memberEndpoints } = connection;
   return {
-    builtInName: present.dnsName,
+    builtInName: tenant.dnsName,
     ownNames: ownNamesOf(tenant),
-    ...(httpPort && { httpEndpoint: withPort(connection.endpoints[0]!, httpPort) }),
-    dnsEndpoints: connection.endpoints,
-    memberEndpoints: connection.memberEndpoints,
-    texts: formats.map((format) => ({
-      format,
-      text: renderConnection(connection, format, credentialFilesIn('')),
-    })),
+    ...(httpPort && { httpEndpoint: withPort(endpoints[0]!, httpPort) }),
+    dnsEndpoints: endpoints,
+    memberEndpoints,
+    texts: formatsWhere(() => true).map((format) => {
+      const { user = defaultUser, usesPassword, kubernetes } = formats[format];
+      const kind = kubernetes ? 'secrets' : usesPassword ? 'login' : 'certificate';
+      const text = kind === 'certificate' && renderConnection(connection, format, paths);
+      return { format, user, kind, warning: compactionWarning(format, tenant), ...(text && { text }) };
+    }),
   };
 }
 
 /**
- * The private key is generated in this process and is sent only to the page that requested it.
- * @param options.key and its request. A repetition brings the same ones, so that the API repeats its answer.
+ * Does what `nanny connect --out` does, or `nanny cert issue` without a format. The private key is generated in this process
+ * and is sent only to the page that requested it.
+ * @param basis a repetition brings the same one, so that it sends the same request and the API repeats its answer
  */
 export async function clientFiles(
   world: World,
   api: Api,
-  tenantId: string,
-  { key: privateKey, ...request }: { user: string; ttlSeconds: number; key: string; csr: string },
+  { format, dnsName, ...order }: ClientOrder & { readonly format?: ConnectionFormat | undefined },
+  { tenant, key: privateKey, csr }: { tenant: TenantDocument; key: string; csr: string },
 ): Promise<ClientFiles> {
-  const { user, notAfter, caBundle, certificate } = await issueClient(world, api, tenantId, request).catch(
-    explainLostKey,
+  const connection = format && (await connectionOf(api, tenant, dnsName));
+  const { usesPassword, usesNoKeys, file } = formats[format ?? 'env'];
+  const notes: string[] = [];
+  const { issued, login } = await withEtcdUser(
+    { world, progress: (line) => notes.push(line) },
+    api,
+    tenant,
+    { ...order, commonName: !usesPassword, permissions: usesNoKeys ? {} : undefined },
+    (request) => issueClient(world, api, tenant.tenantId, { ...request, csr }).catch(explainLostKey),
   );
-  const { ca, certificate: client, key } = credentialFileNames;
+  const settings = format && connection && renderConnection(connection, format, paths, 'dns', login);
+  const { ca, certificate, key } = credentialFileNames;
   return {
-    user,
-    notAfter,
+    user: issued.user,
+    notAfter: issued.notAfter,
+    notes,
+    ...(settings && { settings }),
     files: [
-      { name: ca, text: caBundle },
-      { name: client, text: certificate },
+      { name: ca, text: issued.caBundle },
+      { name: certificate, text: issued.certificate },
       { name: key, text: privateKey },
+      ...(settings ? [{ name: file, text: settings }] : []),
     ],
   };
 }

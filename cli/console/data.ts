@@ -120,7 +120,7 @@ export const isDataCommand = (name: string): name is keyof typeof commands => Ob
  * @throws UsageError
  */
 async function pointOf(world: World, field: string, text: string, zone: string | undefined): Promise<Point> {
-  const typed = text.trim();
+  const typed = text.trim().replace(/^"(.*)"$/, '$1');
   if (isNewest(typed)) return 'newest';
   const [, revision] = /^(?:revision\s*)?(\d+)$/i.exec(typed) ?? [];
   if (revision !== undefined) return Number(revision);

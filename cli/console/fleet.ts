@@ -17,13 +17,15 @@ export interface FleetReader {
  */
 const minPauseMs = 2_000;
 const pauseFactor = 4;
+/** An open page polls every 10 s at least. After a longer silence, the rows no longer show the present. */
+const outdatedMs = 15_000;
 
 /**
  * Scans the tenants while a page is polling, and caches one row for each. Thousands of tenant documents are tens of
  * megabytes, so the page gets only rows, and after the first request only the rows that have changed.
  */
 export function readFleet(page: (cursor: string | undefined) => Promise<Page>, now = Date.now): FleetReader {
-  const epoch = randomUUID().slice(0, 8);
+  let epoch = randomUUID().slice(0, 8);
   const rows = new Map<
     string,
     { readonly text: string; readonly row: FleetRow | undefined; readonly at: number }
@@ -40,6 +42,15 @@ export function readFleet(page: (cursor: string | undefined) => Promise<Page>, n
     if (rows.get(tenantId)?.text === text) return;
     count += 1;
     rows.set(tenantId, { text, row, at: count });
+  }
+
+  function startScan(): void {
+    if (now() > pausedUntil + outdatedMs) {
+      rows.clear();
+      [epoch, scans, failure] = [randomUUID().slice(0, 8), 0, undefined];
+    }
+    if (scans === 0) firstPage = Promise.withResolvers();
+    scan = read();
   }
 
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
@@ -71,10 +82,7 @@ export function readFleet(page: (cursor: string | undefined) => Promise<Page>, n
 
   return {
     async changesSince(changeToken) {
-      if (scan === undefined && now() >= pausedUntil) {
-        if (scans === 0) firstPage = Promise.withResolvers();
-        scan = read();
-      }
+      if (scan === undefined && now() >= pausedUntil) startScan();
       if (scans === 0) await firstPage.promise;
       // The page shows this as a lost connection, and keeps its rows.
       if (failure instanceof CliError && failure.code === 'unreachable') throw failure;

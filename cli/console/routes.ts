@@ -2,6 +2,7 @@ import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import * as z from 'zod';
 import type { About } from '../../console/model/wire.ts';
+import { connectionFormats } from '../../contracts/api/connection/formats.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { keyFor } from '../credentials/client-files.ts';
 import { type Api, createApi } from '../deployment/api.ts';
@@ -21,6 +22,9 @@ const maxBodyBytes = 64 * 1024;
 const clientSchema = z.strictObject({
   user: z.string().min(1, 'is required').max(64, 'must have at most 64 characters'),
   ttlSeconds: z.int().min(3_600).max(31_536_000),
+  format: z.enum(connectionFormats).optional(),
+  dnsName: z.string().optional(),
+  password: z.string().optional(),
 });
 const writerSchema = z.strictObject({ tenantId: z.string() });
 
@@ -43,7 +47,7 @@ export function apiRoutes({ world, api, data, local, flags }: ConsoleParts): Hon
   const byToken = Boolean(world.env.NANNY_TOKEN);
   const about: About = { url, region, isLocal: local !== undefined, flags, byToken, pricing };
   const app = new Hono();
-  const [answerOnce, keyPairOnce] = [createOnce(), createOnce()];
+  const [answerOnce, basisOnce] = [createOnce(), createOnce()];
   const on = (method: string, path: string, answer: (c: Context, tenantId: string) => unknown) =>
     app.on(method, path, async (c) => {
       const body = await answerOnce(keyOf(c.req), () => answer(c, c.req.param('tenantId') ?? ''));
@@ -65,8 +69,11 @@ export function apiRoutes({ world, api, data, local, flags }: ConsoleParts): Hon
   );
   on('POST', `/clients/${tenant}`, async (c, tenantId) => {
     const request = readBody(clientSchema, await bodyOf(c));
-    const keyPair = await keyPairOnce(keyOf(c.req), () => keyFor(request.user));
-    return clientFiles(world, apiFor(c), tenantId, { ...request, ...keyPair });
+    const basis = await basisOnce(keyOf(c.req), async () => ({
+      tenant: await api.call('getTenant', { tenantId }),
+      ...keyFor(request.user),
+    }));
+    return clientFiles(world, apiFor(c), request, basis);
   });
   on('POST', `/data/${tenant}/:command`, async (c, tenantId) => {
     const command = c.req.param('command') ?? '';

@@ -36,9 +36,11 @@ export interface WantedClient {
   readonly ttlSeconds: number;
   readonly commonName: boolean;
   readonly permissions: Permissions | undefined;
+  /** For a client without a common name. It takes precedence over `passwordFile`. */
+  readonly password?: string | undefined;
   /** These two are absolute paths. */
-  readonly passwordFile: string | undefined;
-  readonly out: string | undefined;
+  readonly passwordFile?: string | undefined;
+  readonly out?: string | undefined;
 }
 
 /**
@@ -79,6 +81,7 @@ async function choosePassword(
   wanted: WantedClient,
 ): Promise<string> {
   const { user, passwordFile, out } = wanted;
+  if (wanted.password) return wanted.password;
   if (passwordFile !== undefined) return readPassword(passwordFile);
   const cache = cacheFolderOf(api, tenantId, wanted);
   const saved = (await passwordIn(out)) ?? (await passwordIn(cache));

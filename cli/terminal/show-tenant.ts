@@ -2,16 +2,18 @@ import { isDeepStrictEqual } from 'node:util';
 import type { MemberDocument, Operation, TenantDocument, TimelineEvent } from '../../client/api/documents.ts';
 import { callersOf, shortCaller } from '../../client/text/callers.ts';
 import { migrationText } from '../../client/text/migration.ts';
+import { nextStepsIn } from '../../client/text/next-steps.ts';
+import { stateOf } from '../../client/text/operations.ts';
 import { waitingText } from '../../client/text/queue.ts';
 import { readinessOf, readinessText } from '../../client/text/readiness.ts';
 import { relativeTime, shortTime, withReadableTimes } from '../../client/text/spans.ts';
 import { alarmsText, usageText } from '../../client/text/usage.ts';
 import { closedZoneNote } from '../../client/text/zones.ts';
+import { docsCommand } from '../../contracts/api/docs.ts';
 import { labelsOf } from '../../contracts/api/team-labels.ts';
 import { stepName, withStepNames } from '../../contracts/api/wording/steps.ts';
 import { labelsText } from '../../contracts/spec/labels.ts';
 import { defaultOf, fieldsOfSpec } from '../../contracts/spec/spec.ts';
-import { startFailureLines } from '../deployment/start-failure.ts';
 import { stepDetail } from '../deployment/wait.ts';
 import { clockTime, describeBytes, table } from '../output/format.ts';
 import { deprecationsOf } from './deprecations.ts';
@@ -116,14 +118,14 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
   for (const { kind, state, message } of operationsOf(tenant)) {
     lines.push(`Operation   ${kind}, ${state}${message ? `: ${withStepNames(message)}` : ''}`);
   }
+  const kill = tenant.memoryKill;
   lines.push(
     ...[migrationText(tenant) ?? []].flat().map((text) => text.replace(/^Migration /, 'Migration   ')),
-    ...startFailureLines(tenant),
     ...repairLines(tenant, now),
     ...waitingLines(tenant, now),
-    ...(tenant.deprecation ? [`Deprecated  ${tenant.deprecation.message}`] : []),
     ...outdatedLines(tenant),
-    ...warningLines(tenant, now),
+    ...(kill ? [`Memory      ${kill.member}, ${relativeTime(kill.at, now)}: ${kill.reason}`] : []),
+    ...nextStepLines(tenant, now),
   );
   if (tenant.members.length > 0) {
     lines.push(
@@ -165,20 +167,19 @@ function readyLine(tenant: TenantDocument): string {
   return `Ready       ${readinessText(tenant)}${status === 'True' ? '' : `: ${message}`}`;
 }
 
-function warningLines({ tenantId, losses, expiring, memoryKill: kill }: TenantDocument, now: Date): string[] {
-  return [
-    ...losses.flatMap(({ id, message }) => [
-      `Data loss   ${message}`,
-      `            To acknowledge it: nanny acknowledge ${tenantId} --loss ${id}`,
-    ]),
-    ...(kill ? [`Memory      ${kill.member}, ${relativeTime(kill.at, now)}: ${kill.reason}`] : []),
-    ...expiring.flatMap(({ id, message, renew }) => [
-      `Warning     ${message}`,
-      `            To renew it: ${renew}`,
-      `            If it is no longer needed: nanny cert dismiss ${tenantId} ${id}`,
-    ]),
-  ];
-}
+const urgencies = { now: '', soon: ' (soon)', optional: ' (optional)' };
+
+const nextStepLines = (tenant: TenantDocument, now: Date): string[] =>
+  nextStepsIn(tenant).flatMap(({ urgency, title, text, command, runbooks = [] }) => [
+    `Next step   ${title}${urgencies[urgency]}`,
+    ...[
+      ...withReadableTimes(withStepNames(text), (iso) => clockTime(iso, now))
+        .split('\n')
+        .filter(Boolean),
+      ...(command ? [`Run: ${command}`] : []),
+      ...runbooks.map((name) => `Runbook: ${docsCommand(`runbooks/${name}`)}`),
+    ].map((line) => `            ${line}`),
+  ]);
 
 function usageLines(tenant: TenantDocument, now: Date): string[] {
   const { usage } = tenant;
@@ -214,10 +215,7 @@ function policyLines({ paused, sizeAdvice }: TenantDocument, now: Date): string[
   ];
 }
 
-function repairLines(
-  { remediation, question, offer, tenantId, members }: TenantDocument,
-  now: Date,
-): string[] {
+function repairLines({ remediation, question, members }: TenantDocument, now: Date): string[] {
   const asked = members.filter((member) => member.replaceRequested !== null);
   const lines = asked.map((member) => `Replacing   ${member.name}: ${member.replaceRequested}`);
   if (remediation !== null) {
@@ -227,14 +225,6 @@ function repairLines(
     );
     if (message !== '' && message !== reason && !message.endsWith(`: ${question?.text}`))
       lines.push(`            ${withStepNames(message)}`);
-  }
-  if (question) {
-    lines.push(`Question    ${question.text}`);
-    lines.push(`            Waiting for approval: nanny approve ${tenantId} --question ${question.id}`);
-  }
-  if (offer) {
-    lines.push(`Offer       ${offer.text}`);
-    lines.push(`            To continue without waiting: nanny approve ${tenantId} --question ${offer.id}`);
   }
   return lines;
 }
@@ -263,7 +253,7 @@ function outdatedLines({ spec, members }: TenantDocument): string[] {
 export function operationLines(operations: readonly Operation[], now: Date): string[] {
   return operations.flatMap((operation, index) => [
     ...(index === 0 ? [] : ['']),
-    `${operation.kind}  ${operation.state}  ${clockTime(operation.createdAt, now)}  ${took(operation, now)}  ${operation.operationId}`,
+    `${operation.kind}  ${stateOf(operation)}  ${clockTime(operation.createdAt, now)}  ${took(operation, now)}  ${operation.operationId}`,
     `  ${withStepNames(operation.message)}`,
     `  Requested by ${callersOf(operation).join(', ')}`,
     ...operation.steps.map((step) => {

@@ -3,6 +3,7 @@
 import type { Schemas } from '../generated/calls.ts';
 
 export type TenantDocument = Schemas['Tenant'];
+export type NextStep = TenantDocument['nextSteps'][number];
 export type MemberDocument = Schemas['Member'];
 export type Condition = Schemas['Condition'];
 export type ConditionType = Condition['type'];

@@ -1154,12 +1154,14 @@ export interface Schemas {
       kind: "create" | "update" | "delete" | "scale" | "resize" | "patch" | "replace" | "rotate-ca" | "withdraw" | "backup" | "drill" | "remediate" | "recover" | "restore" | "hibernate" | "wake";
       state: "pending" | "running" | "succeeded" | "failed";
       message: string;
+      startsAt?: string;
     } | null;
     aside: Array<{
       operationId: string;
       kind: "create" | "update" | "delete" | "scale" | "resize" | "patch" | "replace" | "rotate-ca" | "withdraw" | "backup" | "drill" | "remediate" | "recover" | "restore" | "hibernate" | "wake";
       state: "pending" | "running" | "succeeded" | "failed";
       message: string;
+      startsAt?: string;
     }>;
     startFailure: {
       stage: "launch" | "task" | "join" | "etcd";
@@ -1335,6 +1337,16 @@ export interface Schemas {
       reason: string;
       until?: string;
     } | null;
+    nextSteps: Array<{
+      code: "approve" | "skip-disks" | "migrate" | "delete" | "start-failure" | "wake" | "condition" | "resume" | "blocked" | "test-clients" | "finish-rotation" | "patch" | "acknowledge" | "renew" | "unobserved" | "alarms" | "no-repair";
+      urgency: "now" | "soon" | "optional";
+      title: string;
+      text: string;
+      command?: string;
+      subject?: string;
+      condition?: "Ready" | "AllMembersHealthy" | "SpreadOverZones" | "UpToDate" | "BackupFresh" | "BackupProven" | "SpaceAvailable" | "QuorumSafe" | "ClusterIdConsistent" | "MembersKnown" | "MembersResponsive" | "ClocksAgree" | "AuthorityCurrent";
+      runbooks?: Array<string>;
+    }>;
     activity: "creating" | "migrating" | "serving" | "changing" | "preparing" | "replacing" | "publishing" | "awaiting-repair" | "repairing" | "recovering" | "superseding" | "regrowing" | "hibernated" | "moved" | "vacating" | "failed" | "deleting";
     requests: {
       update: Schemas['Acceptance'];
@@ -1352,6 +1364,7 @@ export interface Schemas {
       issue: Schemas['Acceptance'];
       revoke: Schemas['Acceptance'];
       rotateCa: Schemas['Acceptance'];
+      finishRotation: Schemas['Acceptance'];
       retireCa: Schemas['Acceptance'];
       delete: Schemas['Acceptance'];
     };
@@ -1694,6 +1707,7 @@ export interface Schemas {
       until: string;
       revision: number;
     } | null;
+    earlierFrom?: string;
     gaps: Array<{
       cause: "missing" | "damaged" | "untimed";
       afterRevision: number;

@@ -1,4 +1,4 @@
-import { type Answer, type RequestFor, requestFor } from '../../client/api/request.ts';
+import { type Answer, type Body, type RequestFor, requestFor } from '../../client/api/request.ts';
 import { disruptiveActions } from '../../client/text/disruptive.ts';
 import { operationNoun } from '../../contracts/api/wording/operations.ts';
 import type { Dialog } from '../../contracts/spec/spec-field.ts';
@@ -14,6 +14,8 @@ export type Values = Readonly<Record<string, string>>;
 export interface Plan<T = unknown> {
   readonly call: RequestFor<T>;
   readonly words: readonly string[];
+  /** What the answer means, if its status does not say that. */
+  result?(answer: T): string;
 }
 
 export interface Context {
@@ -52,8 +54,18 @@ const fastField: Field = {
   kind: 'check',
 };
 const reasonField: Field = { name: 'reason', label: 'Reason (recorded in the timeline)', kind: 'text' };
-const versionOptions = ({ versions }: Pick<Context, 'versions'>): string[] =>
-  versions?.offered.map(({ version }) => version) ?? [];
+
+const versionChoice = ({
+  offered = [],
+}: Partial<Versions> = {}): Pick<Field, 'kind' | 'options' | 'cautions'> => ({
+  kind: 'choice',
+  options: offered.map(({ version }) => version),
+  cautions: Object.fromEntries(
+    offered.flatMap(({ version, state, unsafe, reason }) =>
+      reason ? [[version, { mark: unsafe ? 'unsafe' : state, text: reason }]] : [],
+    ),
+  ),
+});
 
 /** Plans a change of the spec. */
 const change =
@@ -74,6 +86,16 @@ const post =
     words: [...command.split(' '), tenantId],
   });
 
+const rotate =
+  (how: Pick<Body<'RotateRequest'>, 'finish' | 'retireOldNow'>, ...flags: string[]) =>
+  (tenantId: string, { reason = '' }: Values): Plan => ({
+    call: requestFor('rotateCertificateAuthority', {
+      tenantId,
+      body: { retireOldNow: false, ...how, ...(reason !== '' && { reason }) },
+    }),
+    words: ['cert', 'rotate-ca', tenantId, ...flags, ...(reason === '' ? [] : ['--reason', reason])],
+  });
+
 /** The create dialog shows only the most important settings. */
 const createSettings = (
   ['members', 'size', 'version', 'storageGiB', 'quotaMiB', 'deletionProtection'] as const
@@ -84,9 +106,7 @@ export const createFields = (versions: Versions | undefined): readonly Field[] =
     ...defaults,
     ...versions?.tenantDefaults,
     version: versions?.default ?? '',
-  }).map((field) =>
-    field.name === 'version' ? { ...field, kind: 'choice', options: versionOptions({ versions }) } : field,
-  );
+  }).map((field) => (field.name === 'version' ? { ...field, ...versionChoice(versions) } : field));
 
 export function planCreate(tenantId: string, values: Values): Plan {
   const { spec, words } = settingsOf(createSettings, values);
@@ -134,8 +154,7 @@ export const actions: readonly Action[] = [
     fields: ({ tenant, versions }) => [
       ...fieldsOf(settingsIn('patch'), tenant.spec).map((field) => ({
         ...field,
-        kind: 'choice' as const,
-        options: versionOptions({ versions }),
+        ...versionChoice(versions),
         isAlwaysSent: true,
       })),
       fastField,
@@ -252,15 +271,16 @@ export const actions: readonly Action[] = [
     request: 'rotateCa',
     title: 'Rotate CA',
     description:
-      'Replaces the certificate authority (CA). Clients switch first: restart each with a new certificate and the new ca.pem. Members switch when the last old client certificate has expired.',
+      'Replaces the certificate authority (CA). Clients switch first: restart each with a new certificate and the new ca.pem. Members switch when you finish the rotation, or when the last old client certificate has expired.',
     fields: () => [reasonField],
-    plan: (tenantId, { reason = '' }) => ({
-      call: requestFor('rotateCertificateAuthority', {
-        tenantId,
-        body: { retireOldNow: false, ...(reason !== '' && { reason }) },
-      }),
-      words: ['cert', 'rotate-ca', tenantId, ...(reason === '' ? [] : ['--reason', reason])],
-    }),
+    plan: rotate({}),
+  },
+  {
+    id: 'finish-rotation',
+    request: 'finishRotation',
+    title: 'Finish CA rotation',
+    description: disruptiveActions['finish-rotation'].effect,
+    plan: rotate({ finish: true }, '--finish'),
   },
   {
     id: 'retire-ca',
@@ -268,19 +288,7 @@ export const actions: readonly Action[] = [
     title: 'Retire compromised CA',
     description: disruptiveActions['retire-ca'].effect,
     fields: () => [reasonField],
-    plan: (tenantId, { reason = '' }) => ({
-      call: requestFor('rotateCertificateAuthority', {
-        tenantId,
-        body: { retireOldNow: true, ...(reason !== '' && { reason }) },
-      }),
-      words: [
-        'cert',
-        'rotate-ca',
-        tenantId,
-        '--retire-old-now',
-        ...(reason === '' ? [] : ['--reason', reason]),
-      ],
-    }),
+    plan: rotate({ retireOldNow: true }, '--retire-old-now'),
   },
   {
     id: 'hibernate',
@@ -324,6 +332,15 @@ export const actions: readonly Action[] = [
 export const actionNamed = (id: string): Action => actions.find((action) => action.id === id)!;
 
 export const backupActions = ['backup', 'drill', 'backups'].map(actionNamed);
+
+export const testClients: Action = {
+  id: 'test-clients',
+  request: 'rotateCa',
+  title: 'Test clients again',
+  description:
+    'If every connected client now trusts the new CA, the rotation continues and removes the old one.',
+  plan: rotate({}),
+};
 
 export const replaceMember = (member: string): Action => ({
   id: 'replace',
@@ -379,7 +396,7 @@ export const dismissExpiry = ({ id, message }: TenantDocument['expiring'][number
   }),
 });
 
-export const acknowledgeLoss = ({ id, message }: TenantDocument['losses'][number]): Action => ({
+export const acknowledgeLoss = (id: number, message: string): Action => ({
   id: 'acknowledge',
   title: 'Acknowledge loss',
   description: `${message} Acknowledging it ends this warning and its alarm. The availability report keeps it.`,
@@ -456,7 +473,7 @@ export const planRestore = (
 });
 
 /** Approves the question that the user is shown, even if another one is open by the time the form is sent. */
-export function approvalOf({ id, text }: NonNullable<TenantDocument['question']>): Action {
+export function approvalOf(id: string, text: string): Action {
   const approve = actionNamed('approve');
   return { ...approve, description: text, plan: (tenantId) => approve.plan(tenantId, { question: id }) };
 }

@@ -14,7 +14,7 @@ export interface Point {
 export interface BackupChart {
   readonly from: number;
   readonly to: number;
-  /** Every second of this range can be restored. */
+  /** The range of the current cluster's change stream. */
   readonly restorable: { readonly from: number; readonly to: number } | undefined;
   /** Periods within `restorable` to which no restore is possible. */
   readonly gaps: readonly { readonly from: number; readonly to: number }[];
@@ -68,39 +68,6 @@ export function ticksOf({ from, to }: Pick<BackupChart, 'from' | 'to'>, max: num
     { length: Math.max(0, Math.floor((to - first) / step) + 1) },
     (_, index) => first + index * step,
   );
-}
-
-export interface RestorePointCheck {
-  readonly isPossible: boolean;
-  readonly description: string;
-}
-
-/** Whether a point in time can be restored, judging by the backup list alone. The API provides the exact estimate. */
-export function checkRestorePoint(
-  { restorable, gaps, points }: BackupChart,
-  at: number,
-  now: number,
-): RestorePointCheck {
-  if (at > now) return { isPossible: false, description: 'This time is in the future.' };
-  if (gaps.some(({ from, to }) => at > from && at < to))
-    return {
-      isPossible: true,
-      description:
-        'This time is in a gap of the change stream. The restore is either rejected or ends at an earlier time.',
-    };
-  if (restorable && at >= restorable.from && at <= restorable.to)
-    return { isPossible: true, description: 'This time can be restored.' };
-  const before = points.findLast((point) => point.at <= at && point.is !== 'damaged');
-  if (restorable && at > restorable.to)
-    return {
-      isPossible: true,
-      description: `The last ${shortTime(at - restorable.to)} of changes are not in S3 yet, so the restore ends before them.`,
-    };
-  if (!before) return { isPossible: false, description: 'There is no backup for this time.' };
-  return {
-    isPossible: true,
-    description: `This time is outside the point-in-time window. The restore uses the full snapshot taken ${relativeTime(new Date(before.at).toISOString(), now)}.`,
-  };
 }
 
 /** `rpoSeconds` is an upper bound that was measured at `rpoAt`. It is neither a guarantee nor the lag at this moment. */

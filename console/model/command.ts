@@ -10,3 +10,7 @@ export const commandLine = (words: readonly string[], flags: readonly string[] =
   const [own, others] = end < 0 ? [words, []] : [words.slice(0, end), words.slice(end)];
   return ['nanny', ...own, ...flags, ...others].map(shellWord).join(' ');
 };
+
+/** A command that the API has given, for this deployment unless it names another. */
+export const withFlags = (command: string, flags: readonly string[]): string =>
+  command.includes(' --url ') ? command : [command, ...flags.map(shellWord)].join(' ');

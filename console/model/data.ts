@@ -1,5 +1,6 @@
 import type { AuthorUsage, Interruption, Selection, State, Usage } from '../../client/text/data/documents.ts';
 import { segmentEnds } from '../../client/text/data/segments.ts';
+import { acceptSuspectField } from './actions.ts';
 import { rate } from './metrics.ts';
 import { bytes, clock } from './time.ts';
 
@@ -12,10 +13,18 @@ export function selectionOf(selection: Selection): Selection {
 
 /** The labels of the inputs that a command on tenant data can refuse. */
 export const dataFields = [
-  { name: 'keys', label: 'Keys' },
+  { name: 'prefix', label: 'Key prefix' },
+  { name: 'namespace', label: 'Namespace' },
+  { name: 'etcdPrefix', label: "API server's etcd prefix" },
+  { name: 'by', label: 'Changed by' },
+  { name: 'to', label: 'To' },
+  { name: 'showSecrets', label: 'With the data of Secrets' },
+  { name: 'withDependents', label: 'Also put back the objects that these owned or contained' },
+  acceptSuspectField,
+  { name: 'keys', label: 'Keys', flag: '--key' },
   { name: 'names', label: 'Objects' },
   { name: 'exclude', label: 'Except' },
-  { name: 'excludePrefixes', label: 'Except below' },
+  { name: 'excludePrefixes', label: 'Except below', flag: '--exclude-prefix' },
   { name: 'endpoint', label: 'URL of the tunnel' },
 ];
 

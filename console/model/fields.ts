@@ -4,6 +4,8 @@ export interface Field {
   readonly label: string;
   readonly kind: 'choice' | 'number' | 'text' | 'check';
   readonly options?: readonly string[];
+  /** The options that the API advises against, and why. */
+  readonly cautions?: Readonly<Record<string, { readonly mark: string; readonly text: string }>>;
   /** The current value. An unchanged field is not sent. */
   readonly value?: string;
   /** The field is required and must match this pattern. */

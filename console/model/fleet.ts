@@ -1,9 +1,8 @@
+import { nextStepsIn } from '../../client/text/next-steps.ts';
 import { readinessOf, shouldServe } from '../../client/text/readiness.ts';
 import { alarmsText, firingAlarms, quotaPercent } from '../../client/text/usage.ts';
-import { withDocsCommand } from '../../contracts/api/docs.ts';
 import { labelsOf } from '../../contracts/api/team-labels.ts';
-import { messageText } from './message.ts';
-import { todosOf } from './summary/todos.ts';
+import { asSentence, messageText } from './message.ts';
 import { isUnhealthy, isUnseen, kindTitle } from './tenant.ts';
 import type { MemberDocument, TenantDocument } from './types.ts';
 
@@ -61,9 +60,9 @@ export function dotOf(member: MemberDocument, tenant: TenantDocument): Dot {
 
 /** Why an operator has to act, if that is the case. */
 export function attentionReason(tenant: TenantDocument): string | undefined {
-  const [todo] = todosOf({ tenant, operations: [] });
+  const [todo] = nextStepsIn(tenant);
   const isDue = todo?.urgency === 'now' || (todo?.urgency === 'soon' && !isUnhealthy(tenant));
-  return isDue ? withDocsCommand(todo.inList ?? todo.text) : undefined;
+  return isDue ? `${todo.title}. ${asSentence(messageText(todo.text))}` : undefined;
 }
 
 const isDown = (tenant: TenantDocument): boolean =>
@@ -75,7 +74,8 @@ export function statusOf(tenant: TenantDocument): Status {
   if (attentionReason(tenant) !== undefined) return 'attention';
   if (isUnhealthy(tenant)) return 'repairing';
   if (tenant.activity === 'hibernated') return 'hibernated';
-  return tenant.activity === 'serving' && tenant.operation === null ? 'healthy' : 'updating';
+  const isIdle = [tenant.operation ?? [], tenant.aside].flat().every(({ startsAt }) => startsAt);
+  return tenant.activity === 'serving' && isIdle ? 'healthy' : 'updating';
 }
 
 function summaryOf(tenant: TenantDocument): string {
@@ -91,6 +91,7 @@ function workText(tenant: TenantDocument): string {
     return `Waiting for its turn: ${remediation.reason}`;
   if (remediation) return messageText(remediation.message) || remediation.reason;
   if (reason) return reason;
+  if (operation?.startsAt) return `${kindTitle(operation.kind)}: scheduled for the maintenance window`;
   if (operation) return `${kindTitle(operation.kind)}: ${messageText(operation.message) || operation.state}`;
   return paused ? `Paused by ${paused.by}: ${paused.reason}` : '';
 }

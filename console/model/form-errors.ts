@@ -4,7 +4,10 @@ import type { Field } from './fields.ts';
 import { settings } from './settings.ts';
 import type { ErrorBody } from './wire.ts';
 
-export type Labelled = Pick<Field, 'name' | 'label' | 'sentAs'>;
+export type Labelled = Pick<Field, 'name' | 'label' | 'sentAs'> & {
+  /** The CLI's option, if it is not named like the input. */
+  readonly flag?: string;
+};
 type Problem = NonNullable<ErrorBody['problems']>[number];
 
 /** The input that sets the field with this path, such as `spec.backup.drillHours` or `users.app.write.0`. */
@@ -15,12 +18,29 @@ function inputOf<F extends Labelled>(path: string, fields: readonly F[]): F | un
   return ordered.flatMap((part) => fields.filter(({ name, sentAs = name }) => sentAs === part))[0];
 }
 
+/** A whole command, a quotation, or an option with the value or the API's name for it that may follow. */
+const optionPattern =
+  /\b(?:nanny|kubectl|helm|etcdctl|aws|cdk) .*?(?=[.,;] |$)|"[^"]*"|(?<![\w/-])--([a-z][a-z-]*)(?: \("\w+"[^)]*\)| ("[^"]*"))?/gm;
+
+/** Replaces the CLI's options with the inputs that stand for them. A command stays as it is, so that it can be run. */
+export const withoutOptions = (message: string, fields: readonly Labelled[] = []): string =>
+  message.replaceAll(optionPattern, (text, option?: string, value?: string) => {
+    if (option === undefined) return text;
+    const camelCase = option.replaceAll(/-(.)/g, (_, letter) => letter.toUpperCase());
+    const input = fields.find(({ name, flag }) => name === camelCase || flag === `--${option}`);
+    if (input === undefined) return `the CLI's option --${option}${value ? ` ${value}` : ''}`;
+    return `${value ? `${value} in ` : ''}"${input.label}"`;
+  });
+
 /** Replaces the fields that a message mentions, as in `lower quotaMiB`. A setting may belong to another form. */
 const withLabels = (message: string, fields: readonly Labelled[]): string =>
-  message.replaceAll(/(?<![\w"/-])(spec(\.\w+)+|[a-z]+[A-Z]\w+)/g, (path) => {
-    const input = inputOf(path, [...fields, ...settings]);
-    return input ? `"${input.label}"` : path;
-  });
+  withoutOptions(message, [...fields, ...settings]).replaceAll(
+    /(?<![\w"/-])(spec(\.\w+)+|[a-z]+[A-Z]\w+)/g,
+    (path) => {
+      const input = inputOf(path, [...fields, ...settings]);
+      return input ? `"${input.label}"` : path;
+    },
+  );
 
 function sentenceFor({ field, message }: Problem, fields: readonly Labelled[]): string {
   const input = inputOf(field, [...fields, ...settings]);

@@ -41,7 +41,7 @@ const accessRows = ({ auth, users }: TenantDocument['spec']): SettingRow[] => [
   },
   ...meaningOfUsers(users).map((user) => ({
     name: `User ${user.name}`,
-    text: permissionsText(user),
+    text: `${auth === 'on' ? '' : 'All keys while authentication is off. Once it is on: '}${permissionsText(user)}`,
     action: editUser(user.name, user),
     removal: removeUser(user.name),
   })),
@@ -67,7 +67,7 @@ export function settingSections(
         ...(team ? [row('Team', teamText(team))] : []),
         row(
           'Certificate authority',
-          ca ? `Valid until ${ca.validUntil.slice(0, 10)}` : 'none yet',
+          ca?.rotation ? 'Being rotated' : ca ? `Valid until ${ca.validUntil.slice(0, 10)}` : 'none yet',
           'rotate-ca',
         ),
         row('ID', tenant.id),
@@ -96,6 +96,9 @@ export function settingSections(
       isDangerous: true,
       rows: [
         row('Revocation', 'Locks out the clients of one user.', 'revoke'),
+        ...(ca?.rotation
+          ? [row('CA rotation', 'Locks out the clients that still use the old CA.', 'finish-rotation')]
+          : []),
         row('CA retirement', 'Locks out all clients until they have new certificates.', 'retire-ca'),
         ...(hibernated ? [] : [row('Hibernation', 'Stops all members and keeps the data.', 'hibernate')]),
         row('Deletion protection', spec.deletionProtection ? 'On' : 'Off', 'protection'),

@@ -67,7 +67,8 @@ export const addUser: Action = {
   ...common,
   id: 'add-user',
   title: 'Add user',
-  description: 'A certificate with this name gets these permissions. The user cannot administer the cluster.',
+  description:
+    'While authentication is on, a certificate with this name has only these permissions, and cannot administer the cluster.',
   fields: () => [
     { name: 'user', label: 'User', kind: 'text', isRequired: true, sentAs: 'users' },
     ...permissionFields({}),

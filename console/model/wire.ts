@@ -116,12 +116,35 @@ export interface ConnectionTexts {
   readonly dnsEndpoints: readonly string[];
   /** The members' current addresses, which change when members are replaced. */
   readonly memberEndpoints: readonly string[];
-  readonly texts: readonly { readonly format: string; readonly text: string }[];
+  readonly texts: readonly FormatText[];
+}
+
+export interface FormatText {
+  readonly format: string;
+  /** The usual etcd user of such a client. */
+  readonly user: string;
+  /** What the client needs. Only the CLI makes Kubernetes Secrets. */
+  readonly kind: 'certificate' | 'login' | 'secrets';
+  /** The settings, unless they depend on the credentials. */
+  readonly text?: string;
+  readonly warning: string | undefined;
+}
+
+export interface ClientOrder {
+  readonly user: string;
+  readonly ttlSeconds: number;
+  /** With a format, the files include the client's settings. */
+  readonly format?: string | undefined;
+  readonly dnsName?: string | undefined;
+  /** For a login. @default the one that this machine has saved for the user, or a new one */
+  readonly password?: string | undefined;
 }
 
 export interface ClientFiles {
   readonly user: string;
   readonly notAfter: string;
+  readonly notes: readonly string[];
+  readonly settings?: string;
   readonly files: readonly { readonly name: string; readonly text: string }[];
 }
 

@@ -11,17 +11,18 @@ import { acceptSuspectField, endLeasesField, planRestore, type Values } from '..
 import {
   type BackupChart,
   backupChartOf,
-  checkRestorePoint,
   describeBackupLag,
   positionOf,
   ticksOf,
 } from '../model/backup-chart.ts';
 import { namePattern } from '../model/fields.ts';
+import { conditionText } from '../model/message.ts';
 import { refusalOf } from '../model/requests.ts';
 import { clock, bytes as formatBytes, localTime, pickedTime } from '../model/time.ts';
 import type { BackupList, Estimate, TenantDocument } from '../model/types.ts';
-import { useEstimate, useIsGrowing } from '../use-estimate.ts';
+import { revisionField, useEstimate, useIsGrowing } from '../use-estimate.ts';
 import { showOverview } from './actions.tsx';
+import { TextField } from './data-parts.tsx';
 import { ActionDialog } from './dialog.tsx';
 import { ErrorMessage, Panel, Refusal } from './parts.tsx';
 import { Snapshots } from './snapshots.tsx';
@@ -57,13 +58,14 @@ export function Backups({
     },
   );
   const [hours, setHours] = useState<number | undefined>(1);
-  const [choice, choose] = useState<{ at: number; backupId?: string }>();
+  const [choice, choose] = useState<{ at: number; backupId?: string; revision?: string }>();
   const setAt = (at: number) => choose({ at });
   if (data === undefined)
     return problem ? <ErrorMessage>{problem}</ErrorMessage> : <p class="empty">Loading…</p>;
   const chart = backupChartOf(data, now, hours);
-  const whole = backupChartOf(data, now);
-  const selected = choice?.at ?? chart.restorable?.to ?? whole.points.at(-1)?.at ?? now;
+  const selected = choice?.at ?? chart.restorable?.to ?? backupChartOf(data, now).points.at(-1)?.at ?? now;
+  const { backupId, revision = '' } = choice ?? {};
+  const [number] = /\d+/.exec(revision.replaceAll(',', '')) ?? [];
   return (
     <div class="backups">
       <Panel
@@ -81,21 +83,26 @@ export function Backups({
       >
         <Summary list={data} now={now} />
         <RestoreChart chart={chart} at={selected} now={now} onSelect={setAt} />
-        <TimePicker chart={chart} at={selected} now={now} onSelect={setAt} />
+        <TimePicker chart={chart} at={selected} now={now} onSelect={setAt}>
+          <TextField
+            label={revisionField.label}
+            value={revision}
+            onInput={(revision) => choose({ at: selected, revision })}
+          />
+        </TimePicker>
       </Panel>
       <RestorePanel
         tenantId={tenantId}
         tenant={tenant}
-        chart={whole}
-        at={selected}
-        backupId={choice?.backupId}
+        to={backupId ?? number ?? new Date(selected).toISOString()}
+        title={number ? `revision ${number}` : `${backupId ? 'the snapshot of ' : ''}${clock(selected, now)}`}
         now={now}
       />
       {actions}
       <Snapshots
         list={data}
         now={now}
-        selected={choice?.backupId}
+        selected={backupId}
         onSelect={({ contentAt, backupId }) => choose({ at: Date.parse(contentAt), backupId })}
         onChanged={refresh}
       />
@@ -104,7 +111,7 @@ export function Backups({
 }
 
 const Summary = ({ list, now }: { readonly list: BackupList; readonly now: number }) => {
-  const { restorable, gaps = [], trouble, nextFullAt, unchecked } = list;
+  const { restorable, gaps = [], trouble, nextFullAt, unchecked, earlierFrom } = list;
   const hasSnapshot = list.backups.some(({ damaged }) => damaged === undefined);
   return (
     <>
@@ -114,6 +121,8 @@ const Summary = ({ list, now }: { readonly list: BackupList; readonly now: numbe
           : hasSnapshot
             ? 'You can restore only full snapshots, because no change stream is available. '
             : 'There is no backup that can be restored. '}
+        {earlierFrom &&
+          `Times since ${clock(earlierFrom, now)} are in the backups of an earlier cluster: select one to check it. `}
         {gaps.map((gap) => (
           <b key={gap.since}>Gap from {describeGap(gap, (at) => clock(at, now))}. </b>
         ))}
@@ -206,7 +215,13 @@ function RestoreChart({ chart, at, now, onSelect }: ChartProps) {
 const toInputValue = (at: number): string =>
   new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 
-const TimePicker = ({ chart, at, now, onSelect }: ChartProps) => (
+const TimePicker = ({
+  chart,
+  at,
+  now,
+  onSelect,
+  children,
+}: ChartProps & { readonly children: ComponentChildren }) => (
   <div class="pick">
     <input
       type="range"
@@ -242,6 +257,7 @@ const TimePicker = ({ chart, at, now, onSelect }: ChartProps) => (
         {title}
       </button>
     ))}
+    {children}
   </div>
 );
 
@@ -256,7 +272,7 @@ const choiceFields = ({ doubt }: Estimate) => [endLeasesField, ...(doubt ? [acce
 interface Opened {
   readonly into: 'new' | 'same';
   readonly to: string;
-  readonly at: number;
+  readonly title: string;
   readonly estimate: Estimate;
 }
 
@@ -264,33 +280,25 @@ interface Opened {
 function RestorePanel({
   tenantId,
   tenant,
-  chart,
-  at,
-  backupId,
+  to,
+  title,
   now,
 }: {
   readonly tenantId: string;
   readonly tenant: TenantDocument | undefined;
-  readonly chart: BackupChart;
-  readonly at: number;
-  /** Set if the user has selected a snapshot instead of a time. */
-  readonly backupId: string | undefined;
+  /** A time, a revision or a snapshot's ID. */
+  readonly to: string;
+  readonly title: string;
   readonly now: number;
 }) {
   const [opened, setOpened] = useState<Opened>();
-  const verdict = backupId
-    ? { isPossible: true, description: `Snapshot ${backupId} is restored exactly as it was taken.` }
-    : checkRestorePoint(chart, at, now);
   const [noClone, noRestore] = [refusalOf(tenant, 'clone'), refusalOf(tenant, 'restore')];
-  const isPossible = verdict.isPossible && !noClone;
-  const to = backupId ?? new Date(at).toISOString();
-  const { estimate, problem } = useEstimate(tenantId, isPossible ? to : undefined, 10_000);
-  const open = (into: Opened['into']) => estimate && setOpened({ into, to, at, estimate });
+  const { estimate, problem } = useEstimate(tenantId, noClone ? undefined : to, 10_000);
+  const open = (into: Opened['into']) => estimate && setOpened({ into, to, title, estimate });
   return (
-    <Panel title={`Restore to ${clock(at, now)}`}>
-      <p>{verdict.description}</p>
-      {problem && <ErrorMessage>{problem}</ErrorMessage>}
-      {isPossible && !estimate && !problem && <p role="status">Estimating the restore…</p>}
+    <Panel title={`Restore to ${title}`}>
+      {problem && <ErrorMessage>{conditionText(problem, now)}</ErrorMessage>}
+      {!noClone && !estimate && !problem && <p role="status">Estimating the restore…</p>}
       <div role="status">{estimate && <RestoreEstimate estimate={estimate} now={now} />}</div>
       <p class="choices">
         <button
@@ -314,7 +322,7 @@ function RestorePanel({
       {opened?.into === 'new' && (
         <ActionDialog
           title="Restore into a new tenant"
-          description={`Creates a tenant with the data that "${tenantId}" had at ${clock(opened.at, now)}. "${tenantId}" is not affected.`}
+          description={`Creates a tenant with the data that "${tenantId}" had at ${opened.title}. "${tenantId}" is not affected.`}
           fields={[
             { name: 'into', label: 'Name of the new tenant', kind: 'text', pattern: namePattern },
             ...choiceFields(opened.estimate),
@@ -354,7 +362,7 @@ function InPlaceDialog(props: {
 }) {
   const { tenantId, opened, refusal, now, onDone } = props;
   const { estimate = opened.estimate, problem } = useEstimate(tenantId, opened.to, 2_000);
-  const { revisions = 0, since = opened.at } = estimate.lost ?? {};
+  const { revisions = 0, since = estimate.coveredUntil } = estimate.lost ?? {};
   const isGrowing = useIsGrowing(estimate);
   const behind = isGrowing ? undefined : estimate.behind;
   const maxLostRevisions = isLossKnown(behind) ? revisions : undefined;
@@ -362,7 +370,7 @@ function InPlaceDialog(props: {
     <ActionDialog
       title="Restore in place"
       description={
-        `Restores "${tenantId}" to ${clock(opened.at, now)}. ${disruptiveActions.restore.effect} ` +
+        `Restores "${tenantId}" to ${opened.title}. ${disruptiveActions.restore.effect} ` +
         `Lost: ${describeLoss(revisions, behind)}, written since ${clock(since, now)}. ` +
         `${isGrowing ? 'Clients are still writing. ' : ''}Writes that arrive until the cluster is stopped are lost too.`
       }

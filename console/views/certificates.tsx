@@ -3,15 +3,13 @@ import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { type Action, dismissExpiry, revokeCertificate } from '../model/actions.ts';
 import { refusalOf } from '../model/requests.ts';
-import { serverRoutes } from '../model/server-routes.ts';
+import { tenantLink } from '../model/route.ts';
 import { clock, plural } from '../model/time.ts';
 import { containsWords } from '../model/timeline.ts';
 import type { TenantDocument } from '../model/types.ts';
-import type { ClientFiles } from '../model/wire.ts';
-import { useAction } from '../use-action.ts';
 import { TenantActionDialog } from './dialog.tsx';
-import { Outcome } from './outcome.tsx';
-import { Code, ErrorMessage, Panel, Refusal, saveFile } from './parts.tsx';
+import { IssueForm } from './issue.tsx';
+import { Code, ErrorMessage, Panel } from './parts.tsx';
 
 export function Certificates(props: {
   readonly tenant: TenantDocument;
@@ -57,7 +55,13 @@ export function Certificates(props: {
           ))}
         </Panel>
       )}
-      <IssueForm key={tenant.id} tenant={tenant} onIssued={changed} />
+      <Panel title="Issue a client certificate">
+        <p class="note">
+          HTTP clients, such as curl and Patroni, need another kind of certificate and a login. Get those on
+          the <a href={tenantLink(tenantId, 'connect')}>Connect tab</a>.
+        </p>
+        <IssueForm key={tenant.id} tenant={tenant} onIssued={changed} />
+      </Panel>
       <Panel title="Client certificates">
         <search class="filters">
           <input
@@ -136,81 +140,5 @@ export function Certificates(props: {
         />
       )}
     </div>
-  );
-}
-
-const day = 86_400;
-const lifetimes = [
-  ['1 day', day],
-  ['30 days', 30 * day],
-  ['1 year', 365 * day],
-] as const;
-
-function IssueForm({ tenant, onIssued }: { readonly tenant: TenantDocument; readonly onIssued: () => void }) {
-  const { tenantId } = tenant;
-  const refusal = refusalOf(tenant, 'issue');
-  const [user, setUser] = useState('client');
-  const [ttlSeconds, setTtl] = useState<number>(day);
-  const run = useAction<ClientFiles>(`issue ${tenant.id}`);
-  // The form stays disabled while the page holds a key, so that a second click cannot replace it.
-  const issued = run.state.is === 'done' ? run.state.answer : undefined;
-  const issue = (event: Event) => {
-    event.preventDefault();
-    run.submit({
-      title: 'Issue a client certificate',
-      call: serverRoutes.issueClient({ tenantId, body: { user: user.trim(), ttlSeconds } }),
-      fields: [
-        { name: 'user', label: 'User' },
-        { name: 'ttlSeconds', label: 'Valid for' },
-      ],
-      describe: () => `The certificate is issued. Download it on the Certificates tab of "${tenantId}".`,
-      showsResult: true,
-      onDone: onIssued,
-    });
-  };
-  return (
-    <Panel title="Issue a client certificate">
-      <form class="inline" onSubmit={issue}>
-        <fieldset class="inputs" disabled={run.isPending}>
-          <label class="field">
-            <span>User</span>
-            <input value={user} required onInput={(event) => setUser(event.currentTarget.value)} />
-          </label>
-          <label class="field">
-            <span>Valid for</span>
-            <select value={ttlSeconds} onChange={(event) => setTtl(Number(event.currentTarget.value))}>
-              {lifetimes.map(([title, seconds]) => (
-                <option key={title} value={seconds}>
-                  {title}
-                </option>
-              ))}
-            </select>
-          </label>
-          <button type="submit" class="main" disabled={Boolean(refusal) || Boolean(issued)}>
-            Issue
-          </button>
-        </fieldset>
-      </form>
-      <Refusal reason={refusal} />
-      <Outcome of={run} doing="Issuing the certificate" />
-      {issued && (
-        <div class="issued" role="status">
-          <p>
-            Issued for <b>{issued.user}</b>, valid until {clock(issued.notAfter, Date.now())}. Download the
-            files now. The private key was generated on this machine and is not saved anywhere.
-          </p>
-          <p class="files">
-            {issued.files.map(({ name, text }) => (
-              <button key={name} type="button" onClick={() => saveFile(name, text)}>
-                {name}
-              </button>
-            ))}
-            <button type="button" class="quiet" onClick={() => run.reset()}>
-              Issue another
-            </button>
-          </p>
-        </div>
-      )}
-    </Panel>
   );
 }

@@ -90,8 +90,8 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
           </button>
         </form>
         <p class="note">
-          A state is a time, such as 10m ago or 14:05, or a revision. Without From, a new tenant is compared
-          with its first snapshot.
+          A state is a time, such as 10m ago or a time of day, or a revision. Without From, a new tenant is
+          compared with its first snapshot.
         </p>
         <Pending state={diff} doing="Reading the backups" />
       </Panel>

@@ -2,12 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { api } from '../client.ts';
 import { actionNamed } from '../model/actions.ts';
 import { refusalOf } from '../model/requests.ts';
-import { tenantLink } from '../model/route.ts';
 import { serverRoutes } from '../model/server-routes.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { ConnectionTexts } from '../model/wire.ts';
 import { ActionButton } from './actions.tsx';
 import { useCommand } from './dialog.tsx';
+import { IssueForm } from './issue.tsx';
 import { Code, ErrorMessage, Panel, Refusal } from './parts.tsx';
 
 function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsName: string): string {
@@ -17,6 +17,13 @@ function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsNam
     ? `Use this DNS name. It ${usual}`
     : `This name ${usual} It stops working after a failover. To avoid that, choose ${offered}.`;
 }
+
+const needs = {
+  certificate: 'These settings need a client certificate.',
+  login:
+    'This client uses HTTP, so it needs a certificate without a common name, and a login. Issue them to get its settings.',
+  secrets: 'This client reads its credentials from Kubernetes Secrets, which only the CLI creates.',
+};
 
 export function Connect({ tenant }: { readonly tenant: TenantDocument }) {
   const { tenantId } = tenant;
@@ -75,7 +82,10 @@ export function Connect({ tenant }: { readonly tenant: TenantDocument }) {
             <Code text={texts.dnsEndpoints.join('\n')} what="the endpoint" />
             {texts.httpEndpoint && (
               <>
-                <p>That port speaks only gRPC. HTTP clients, such as Patroni and Prometheus, use this one.</p>
+                <p>
+                  That port speaks only gRPC. HTTP clients use this one, with the credentials of their own
+                  format, such as curl, patroni or prometheus.
+                </p>
                 <Code text={texts.httpEndpoint} what="the HTTP endpoint" />
               </>
             )}
@@ -83,9 +93,6 @@ export function Connect({ tenant }: { readonly tenant: TenantDocument }) {
               These are the members' current addresses. An address stops working when its member is replaced.
             </p>
             <Code text={texts.memberEndpoints.join('\n')} what="the members' addresses" />
-            <p>
-              Clients also need a <a href={tenantLink(tenantId, 'certificates')}>client certificate</a>.
-            </p>
           </>
         )}
       </Panel>
@@ -100,10 +107,17 @@ export function Connect({ tenant }: { readonly tenant: TenantDocument }) {
             </select>
           </label>
         )}
-        {shown && <Code text={shown.text.trimEnd()} what="the configuration" />}
-        <p class="note">
-          The CLI also writes the credentials, and has formats for Patroni, Vault and APISIX:
-        </p>
+        {shown && <p>{needs[shown.kind]}</p>}
+        {shown?.warning && <p class="invalid">{shown.warning}</p>}
+        {shown && shown.kind !== 'secrets' && (
+          <IssueForm
+            key={`${tenant.id} ${format} ${texts?.dnsName}`}
+            tenant={tenant}
+            client={shown}
+            dnsName={texts?.dnsName ?? ''}
+          />
+        )}
+        <p class="note">With the CLI:</p>
         <Code
           text={command(['connect', tenantId, '--format', format, ...naming, '--out', './etcd'])}
           what="the command"

@@ -2,7 +2,8 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Interruption, Selection } from '../../client/text/data/documents.ts';
 import { interruptionTexts } from '../../client/text/data/value-texts.ts';
-import { interruptionText, selectionOf, wordsIn } from '../model/data.ts';
+import { dataFields, interruptionText, selectionOf, wordsIn } from '../model/data.ts';
+import { withoutOptions } from '../model/form-errors.ts';
 import { clock } from '../model/time.ts';
 import type { DataState } from '../use-data.ts';
 import { Icon } from './icon.tsx';
@@ -38,7 +39,7 @@ export function Caveats(props: {
   return (
     <ul class="caveats" aria-label="Warnings">
       {texts.map((text) => (
-        <li key={text}>{text}</li>
+        <li key={text}>{withoutOptions(text, dataFields)}</li>
       ))}
     </ul>
   );

@@ -63,12 +63,15 @@ export function Fields({ fields, values, onChange, problems = [] }: FieldsProps)
   return (
     <>
       {fields.map((field) => {
-        const { name, label, kind, options = [], value = '' } = field;
+        const { name, label, kind, options = [], cautions = {}, value = '' } = field;
         const current = values[name] ?? value;
         const set = (text: string) => onChange({ ...values, [name]: text });
         const invalid = problemOf(field, values[name]) ?? problemAt(field, fields, problems);
         const sizes = sizesFor(field);
-        const hint = sizes?.hint ?? field.hint;
+        const caution =
+          Object.hasOwn(cautions, current) &&
+          `This version is ${cautions[current]!.mark}: ${cautions[current]!.text}.`;
+        const hint = caution || (sizes?.hint ?? field.hint);
         if (kind === 'check')
           return (
             <label key={name} class="check">
@@ -89,6 +92,7 @@ export function Fields({ fields, values, onChange, problems = [] }: FieldsProps)
                 {[...new Set([...options, ...(current === '' ? [] : [current])])].map((option) => (
                   <option key={option} value={option}>
                     {sizes?.labels[option] ?? option}
+                    {cautions[option] && ` (${cautions[option].mark})`}
                   </option>
                 ))}
               </select>
@@ -168,7 +172,8 @@ export function ActionDialog({
     if (name === undefined) ref.current?.querySelector<HTMLElement>('input, select')?.focus();
   }, []);
   const values = changedValues(fields, given);
-  const { call, words } = plan(values);
+  const planned = plan(values);
+  const { call, words } = planned;
   const { spec: wanted } = (call.body ?? {}) as { spec?: object };
   const cutOff = tenant && wanted ? cutOffNotices(tenant.tenantId, tenant.spec, wanted) : [];
   const pricing = useContext(AboutContext)?.pricing;
@@ -182,7 +187,7 @@ export function ActionDialog({
       title,
       call: withQuery(call, { ifId: tenant?.id }),
       fields,
-      describe: (reply) => resultText(title, call, reply),
+      describe: (reply) => resultText(title, planned, reply),
       onDone: () => onDone(true, values),
     });
   };

@@ -28,7 +28,7 @@ import { Icon } from './icon.tsx';
 import { Badge, Dots, ErrorMessage } from './parts.tsx';
 import { TeamsLink } from './teams.tsx';
 
-/** Rows of all tenants, kept while another page is open. */
+/** Rows of all tenants, kept while another page is open. They are shown only once they have been updated. */
 const cachedRows = new Map<string, FleetRow>();
 let changeToken = '';
 
@@ -158,7 +158,7 @@ export function Fleet({ query }: { readonly query: string }) {
   const [isCreating, setCreating] = useState(false);
   const search = useSearchKey();
   useEffect(() => setText(query), [query]);
-  const all = useMemo(() => sortByUrgency(cachedRows.values()), [data?.changeToken]);
+  const all = useMemo(() => sortByUrgency(data ? cachedRows.values() : []), [data?.changeToken]);
   const counts = useMemo(() => countsOf(all), [all]);
   const rows = useMemo(() => all.filter(filterOf(text)), [all, text]);
   const change = (next: string) => {

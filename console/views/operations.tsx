@@ -1,20 +1,22 @@
+import { stateOf } from '../../client/text/operations.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import { withoutCaller, withoutQuestion } from '../../contracts/wire/released-texts.ts';
 import { cancelOperation } from '../model/actions.ts';
 import { messageText } from '../model/message.ts';
 import { kindTitle, stepTitle } from '../model/tenant.ts';
-import type { Operation, OperationStep, TenantDetails } from '../model/types.ts';
+import type { OperationStep, TenantDetails } from '../model/types.ts';
 import { ActionButton } from './actions.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { Callers, Panel, When } from './parts.tsx';
 
-const icons: Readonly<Record<OperationStep['outcome'] | Operation['state'], IconName>> = {
+const icons: Readonly<Record<OperationStep['outcome'] | ReturnType<typeof stateOf>, IconName>> = {
   pending: 'waiting',
   running: 'updating',
   done: 'healthy',
   succeeded: 'healthy',
   failed: 'unhealthy',
   refused: 'attention',
+  cancelled: 'leaving',
 };
 
 /** The open operations and the last that have ended, each on one line that opens to its steps. */
@@ -25,12 +27,14 @@ export function Operations({ tenant, operations, now }: TenantDetails & { readon
   return (
     <Panel title="Operations">
       {[...open, ...ended].map((operation) => {
-        const { operationId, kind, state, createdAt, endedAt, message, steps } = operation;
+        const { operationId, kind, createdAt, endedAt, message, steps } = operation;
+        const state = stateOf(operation);
         return (
           <div key={operationId} class="operation">
             <details>
               <summary>
-                <Icon name={icons[state]} /> <b>{kindTitle(kind)}</b> {endedAt ? state : 'began'}{' '}
+                <Icon name={icons[state]} /> <b>{kindTitle(kind)}</b>{' '}
+                {endedAt ? state : state === 'pending' ? 'requested' : 'began'}{' '}
                 <When at={endedAt ?? createdAt} now={now} />{' '}
                 {endedAt && <small>(took {shortTime(Date.parse(endedAt) - Date.parse(createdAt))})</small>}
               </summary>

@@ -1,8 +1,9 @@
 import type { ComponentChildren } from 'preact';
+import { useContext } from 'preact/hooks';
 import { shortTime } from '../../client/text/spans.ts';
 import { withStepNames } from '../../contracts/api/wording/steps.ts';
-import { commandLine } from '../model/command.ts';
-import { conditionText } from '../model/message.ts';
+import { commandLine, withFlags } from '../model/command.ts';
+import { asSentence, conditionText } from '../model/message.ts';
 import type { Service } from '../model/summary/service.ts';
 import type { Summary } from '../model/summary/summary.ts';
 import type { Todo } from '../model/summary/todos.ts';
@@ -11,7 +12,7 @@ import { expectedMs } from '../model/tenant.ts';
 import { clock } from '../model/time.ts';
 import type { TenantDetails } from '../model/types.ts';
 import { ActionButton } from './actions.tsx';
-import { useCommand } from './dialog.tsx';
+import { AboutContext } from './dialog.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { Code, When } from './parts.tsx';
 
@@ -102,17 +103,12 @@ function Progress({ details, now }: { readonly details: TenantDetails; readonly 
 
 function TodoItem({ todo, now }: { readonly todo: Todo; readonly now: number }) {
   const { urgency, title, text, action, button, link, command, runbooks = [] } = todo;
-  const forThisDeployment = useCommand();
+  const flags = useContext(AboutContext)?.flags ?? [];
   return (
     <div class="todo" role={urgency === 'optional' ? undefined : 'alert'}>
       <Verdict state={urgency} title={title} />
-      {text && <p>{conditionText(text, now)}</p>}
-      {command && (
-        <Code
-          text={command.includes('--url') ? commandLine(command) : forThisDeployment(command)}
-          what="the command"
-        />
-      )}
+      {text && <p>{conditionText(asSentence(withStepNames(text)), now)}</p>}
+      {command && !action && <Code text={withFlags(command, flags)} what="the command" />}
       {runbooks.map((name) => (
         <p key={name} class="note">
           Runbook: <code>{commandLine(['docs', `runbooks/${name}`])}</code>

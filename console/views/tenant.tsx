@@ -64,7 +64,7 @@ export function Tenant({ tenantId, tab, member = '', query = {} }: TenantProps) 
   const now = useNow();
   const isOutdated = useLostSince() !== undefined || problem !== undefined;
   const tenant = data?.tenant;
-  const todo = data && todosOf(data).find(({ urgency }) => urgency !== 'optional');
+  const todo = tenant && todosOf(tenant).find(({ urgency }) => urgency !== 'optional');
   const loading = !problem && <p class="empty">Loading…</p>;
   const content: Readonly<Record<Tab, ComponentChildren>> = {
     overview: data ? (

@@ -48,6 +48,7 @@ export const requestRules = {
   issue: (tenant) => whyMoved(tenant) ?? whyNoUpdate(tenant) ?? whyCaIsRetired(tenant) ?? whyNoCa(tenant),
   revoke: (tenant) => whyMoved(tenant) ?? whyNoCa(tenant) ?? whyNoUpdate(tenant),
   rotateCa: (tenant) => whyNotIdle(tenant) ?? whyNoCa(tenant) ?? whyNoSecondRotation(tenant),
+  finishRotation: (tenant) => whyNotIdle(tenant) ?? whyNoRotationWaits(tenant),
   // It can speed up a rotation that is in progress.
   retireCa: (tenant) =>
     isRotating(tenant) ? undefined : (whyNotIdle(tenant, 'retire-ca') ?? whyNoCa(tenant)),
@@ -235,6 +236,12 @@ function whyNoSecondRotation({ tenantId, pki }: TenantRecord): Refusal | undefin
     reason: `A rotation of the certificate authority of "${tenantId}" is waiting for its clients until ${rollover.until}.`,
     advice: `When every client uses a new certificate and the new ca.pem, end it: nanny cert rotate-ca ${tenantId} --finish`,
   };
+}
+
+function whyNoRotationWaits({ tenantId, pki }: TenantRecord): Refusal | undefined {
+  if (pki?.rollover?.phase === 'grace') return undefined;
+  const reason = `No rotation of the certificate authority of "${tenantId}" is waiting for clients.`;
+  return { code: 'conflict', reason, advice: `See its state: nanny get ${tenantId}` };
 }
 
 function whyProtected({ tenantId, spec }: TenantRecord): Refusal | undefined {

@@ -6,6 +6,7 @@ import type { Operation } from '../model/operation.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { teamOf } from '../model/team.ts';
 import type { ApiDeps } from './deps.ts';
+import { nextStepsOf } from './next-steps.ts';
 import { ApiError, MovedError } from './problem.ts';
 import { type TenantDocument, tenantDocument } from './tenant-document.ts';
 
@@ -52,13 +53,9 @@ export async function documentOf(deps: ApiDeps, tenant: TenantRecord): Promise<T
   const operations = await Promise.all(
     refs.map((ref) => ref && deps.store.getOperation(tenant.tenantId, ref.operationId)),
   );
-  const document = tenantDocument(
-    tenant,
-    cellOf(deps, tenant),
-    operations.filter((operation) => operation !== undefined),
-    deps.clock.now(),
-    deps.versions,
-  );
+  const [found, now] = [operations.filter((operation) => operation !== undefined), deps.clock.now()];
+  const state = tenantDocument(tenant, cellOf(deps, tenant), found, now, deps.versions);
+  const document = { ...state, nextSteps: nextStepsOf(state, found, now) };
   const team = teamOf(deps.teams, tenant.tenantId);
   return team ? { ...document, team: { name: team.name, labels: team.labels } } : document;
 }

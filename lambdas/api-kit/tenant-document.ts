@@ -17,15 +17,16 @@ import { activityOf, hasActivity, hasMoved } from '../engine/activity-of.ts';
 import { conditionsNow } from '../engine/age.ts';
 import { lossDocument, lossDocumentSchema, lossesOf } from '../features/1-cluster/health/losses.ts';
 import { readyOf } from '../features/1-cluster/health/outage.ts';
-import { type Deferred, shownOf, wantedSpec } from '../features/1-cluster/operations/deferred.ts';
+import { type Deferred, opensFor, shownOf, wantedSpec } from '../features/1-cluster/operations/deferred.ts';
 import { usageDocument, usageDocumentSchema } from '../features/1-cluster/space/usage-document.ts';
 import { deprecationSchema, tenantDeprecation } from '../features/1-cluster/versions/deprecation.ts';
-import { lastChange, oldClients } from '../features/2-records/certificates/ca.ts';
+import { authorityDocument, authorityDocumentSchema } from '../features/2-records/certificates/document.ts';
 import { expiringOf, expiringSchema } from '../features/2-records/certificates/expiry.ts';
 import {
   startFailureDocument,
   startFailureDocumentSchema,
 } from '../features/3-maintenance/membership/start-failure-document.ts';
+import { windowEntryOf } from '../features/3-maintenance/repair/plan/scheduled.ts';
 import { waitingWorkSchema } from '../features/3-maintenance/repair/queue-document.ts';
 import { approvalDocuments, waitsForApproval } from '../features/4-lifecycle/handover/approval.ts';
 import { migrationDocument, migrationDocumentSchema } from '../features/4-lifecycle/migration/document.ts';
@@ -34,7 +35,6 @@ import type { ApiCell, Cell } from '../model/cell.ts';
 import { deletionOf, isBeingDeleted } from '../model/deletion.ts';
 import { membersIn, membersOf } from '../model/members.ts';
 import { type Operation, operationSchema } from '../model/operation.ts';
-import type { Rollover } from '../model/record/certificates.ts';
 import { conditionSchema } from '../model/record/condition.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import { type Member, madeSchema } from '../model/record/member.ts';
@@ -92,6 +92,28 @@ const operationRefSchema = z.strictObject({
   kind: operationSchema.shape.kind,
   state: operationSchema.shape.state,
   message: z.string(),
+  /** Present while it waits for the maintenance window: when that opens. */
+  startsAt: isoTimeSchema.optional(),
+});
+
+export const nextStepSchema = z.strictObject({
+  // biome-ignore format: a list of words
+  code: z.enum([
+    'approve', 'skip-disks', 'migrate', 'delete', 'start-failure', 'wake', 'condition', 'resume', 'blocked',
+    'test-clients', 'finish-rotation', 'patch', 'acknowledge', 'renew', 'unobserved', 'alarms', 'no-repair',
+  ]),
+  /** `soon` can wait until a repair has ended. With only `optional` steps, the tenant needs no attention. */
+  urgency: z.enum(['now', 'soon', 'optional']),
+  title: z.string(),
+  text: z.string(),
+  /** The command of the CLI that takes the step, quoted for a shell. */
+  command: z.string().optional(),
+  /** The ID of the question, offer, loss or certificate, or the name of the member. */
+  subject: z.string().optional(),
+  /** The condition that `text` explains. */
+  condition: conditionSchema.shape.type.optional(),
+  /** Names of pages in docs/runbooks. */
+  runbooks: z.array(z.string()).optional(),
 });
 
 export const tenantDocumentSchema = z.strictObject({
@@ -201,31 +223,7 @@ export const tenantDocumentSchema = z.strictObject({
     })
     .nullable(),
   /** The CA that signs the tenant's certificates, and the state of its rotation; null until there is one. */
-  certificateAuthority: z
-    .strictObject({
-      validUntil: isoTimeSchema,
-      /** null if no rotation is in progress. */
-      rotation: z
-        .strictObject({
-          phase: z.enum(['wanted', 'trust', 'grace', 'leaves', 'retire']),
-          since: isoTimeSchema,
-          reason: z.string(),
-          /** In phase `grace`: when the old CA is removed, because all of its client certificates have expired. */
-          oldTrustedUntil: isoTimeSchema.nullable(),
-          /**
-           * Users with a client certificate from the old CA, and its latest expiry. Limited to the 50 that expire last.
-           */
-          oldClients: z.array(z.strictObject({ user: z.string(), until: isoTimeSchema })),
-          /** Connected clients that trusted only the old CA. Restart them with the new ca.pem. */
-          refusedBy: z
-            .strictObject({ at: isoTimeSchema, addresses: z.array(z.string()), askedAgainAt: isoTimeSchema })
-            .nullable(),
-          /** In phase `grace`: members switch certificates by then, even if clients refuse them. */
-          changeAtLatest: isoTimeSchema.nullable(),
-        })
-        .nullable(),
-    })
-    .nullable(),
+  certificateAuthority: authorityDocumentSchema.nullable(),
   /** Long-lived client certificates and client CAs that expire soon or have just expired, the earliest first. */
   expiring: z.array(expiringSchema),
   /** Writes that recoveries have lost or may have lost, until an operator acknowledges that. */
@@ -245,11 +243,15 @@ export const tenantDocumentSchema = z.strictObject({
     .nullable(),
   /** Automation is off since then, or null. */
   paused: pauseSchema.nullable(),
+  /** What a user has to do, most urgent first. */
+  nextSteps: z.array(nextStepSchema),
   ...requestsDocumentSchema.shape,
 });
 
 export type TenantDocument = z.infer<typeof tenantDocumentSchema>;
-type RotationDocument = NonNullable<NonNullable<TenantDocument['certificateAuthority']>['rotation']>;
+/** The part of the document that follows from the record alone. */
+export type TenantState = Omit<TenantDocument, 'nextSteps'>;
+export type NextStep = z.infer<typeof nextStepSchema>;
 export type MemberDocument = z.infer<typeof memberDocumentSchema>;
 
 /** Name that lists the addresses of all members, in the private DNS namespace of the cell. */
@@ -329,40 +331,15 @@ function versionFields(
   return { version: seen.sort(compareVersions)[0] ?? tenant.spec.version, deprecation: deprecation ?? null };
 }
 
-function refusedBy(rollover: Rollover): RotationDocument['refusedBy'] {
-  if (rollover.phase !== 'grace' || rollover.refusal === undefined) return null;
-  const { at, addresses, next: askedAgainAt } = rollover.refusal;
-  return { at, addresses, askedAgainAt };
-}
-
-function authorityDocument(tenant: TenantRecord): TenantDocument['certificateAuthority'] {
-  if (tenant.pki === undefined) return null;
-  const { rollover } = tenant.pki;
-  return {
-    validUntil: tenant.pki.validUntil,
-    rotation:
-      rollover === undefined
-        ? null
-        : {
-            phase: rollover.phase,
-            since: rollover.since,
-            reason: rollover.reason,
-            oldTrustedUntil: rollover.phase === 'grace' ? rollover.until : null,
-            oldClients: oldClients(tenant),
-            refusedBy: refusedBy(rollover),
-            changeAtLatest: rollover.phase === 'grace' ? lastChange(tenant).toISOString() : null,
-          },
-  };
-}
-
 /** The remediation has the exact turn. The copy of the queue entry follows only at the next sweep. */
-function queuedDocument(tenant: TenantRecord): TenantDocument['queued'] {
+function queuedDocument(tenant: TenantRecord, now: Date): TenantDocument['queued'] {
   const [startsAt, { queued }] = [turnOf(tenant), tenant.schedule];
   if (startsAt !== undefined) {
     const urgency = tenant.health?.unhealthySince === undefined ? 'planned' : 'repair';
     return { urgency, reason: tenant.remediation!.reason, startsAt };
   }
-  if (queued?.urgency !== 'planned') return null;
+  // Only work that needs a turn has a cost.
+  if (queued?.costMs === undefined) return windowEntryOf(tenant, now) ?? null;
   return { urgency: queued.urgency, reason: queued.reason, startsAt: queued.startsAt };
 }
 
@@ -409,15 +386,18 @@ export function tenantDocument(
   operations: readonly Operation[],
   now: Date,
   catalog?: VersionCatalog,
-): TenantDocument {
+): TenantState {
   const { remediation, deferred = [], stackResources = [] } = tenant;
   const closedZone = tenant.zones?.closed;
   const current = deletionOf(tenant) ?? shownOf(tenant);
   const found = (id: string | undefined) => operations.find(({ operationId }) => operationId === id);
-  const summaryOf = ({ operationId, kind }: Deferred) => {
+  const summaryOf = (entry: Deferred) => {
+    const { operationId, kind } = entry;
+    const startsAt = deferred.includes(entry) ? opensFor(tenant, entry, now)?.toISOString() : undefined;
     const stored = found(operationId);
     const operation = stored && withDeletionProgress(stored, tenant, now);
-    return { operationId, kind, state: operation?.state ?? 'pending', message: operation?.message ?? '' };
+    const { state = 'pending', message = '' } = operation ?? {};
+    return { operationId, kind, state, message, ...(startsAt && { startsAt }) };
   };
   const dnsName = dnsNameOf(tenant.tenantId, cell);
   return {
@@ -461,7 +441,7 @@ export function tenantDocument(
             waitsForApproval: waitsForApproval(tenant),
           },
     ...approvalDocuments(tenant),
-    queued: queuedDocument(tenant),
+    queued: queuedDocument(tenant, now),
     closedZone: closedZone
       ? { zone: closedZone.zone, state: closedZone.evacuate ? 'evacuating' : 'outage' }
       : null,

@@ -33,7 +33,11 @@ export function tooOldToActOn({ at }: Observation, now: Date): string | undefine
 /** Whether the sweep keeps the tenant's health up to date. In other activities the responsible function reports it. */
 const isSwept = (tenant: TenantRecord): boolean => activityOf(tenant).observed === 'regularly';
 
-const lastSeenAt = ({ health, schedule }: TenantRecord): string => health?.seenAt ?? schedule.nextCheckAt;
+/** Nobody updates `seenAt` while a new cluster loads its data, but the cluster was observed when it formed. */
+function lastSeenAt({ health, schedule, incarnation }: TenantRecord): string {
+  const seenAt = health?.seenAt ?? schedule.nextCheckAt;
+  return incarnation.state === 'formed' && incarnation.formedAt > seenAt ? incarnation.formedAt : seenAt;
+}
 
 /** Whether the members' states and the conditions on the record are out of date. */
 export function isHistory(tenant: TenantRecord, now: Date): boolean {

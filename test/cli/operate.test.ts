@@ -245,7 +245,7 @@ describe('automation', () => {
       },
     }));
     const shown = (await world.run(['get', 'acme'])).out;
-    expect(shown).toMatch(/^Question +at most 1 s of writes would be lost$/m);
+    expect(shown).toMatch(/^Next step +Decide on the recovery\n +at most 1 s of writes would be lost$/m);
     expect(shown).toContain('nanny approve acme');
     expect((await world.run(['approve', 'acme'])).code).toBe(0);
     expect((await stored()).handover).toMatchObject({ accepted: expect.anything() });
@@ -261,7 +261,9 @@ describe('automation', () => {
         stage: { name: 'verify', since: tenant.createdAt },
       },
     }));
-    expect((await world.run(['get', 'acme'])).out).toMatch(/^Offer +Revision 9 .*\n.*--question s1234567$/m);
+    expect((await world.run(['get', 'acme'])).out).toMatch(
+      /^Next step .*skip the disks.*\n +Revision 9 .*\n.*--question s1234567$/m,
+    );
     expect((await world.run(['approve', 'acme', '--yes'])).err).toContain('Nothing was approved');
     expect((await world.run(['approve', 'acme', '--question', offer.id])).code).toBe(0);
     expect((await stored()).handover!.accepted).toEqual({ risks: offer.risks, revision: 9 });

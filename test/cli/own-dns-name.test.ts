@@ -104,7 +104,9 @@ test('the console and the API offer the own name', async () => {
     ownNames: ['etcd.example.com', 'old.example.com'],
     httpEndpoint: 'https://old.example.com:2377',
   });
-  expect(texts.filter(({ text }) => text.includes(builtIn) || !text.includes('old.example.com'))).toEqual([]);
+  expect(
+    texts.filter(({ text }) => text && (text.includes(builtIn) || !text.includes('old.example.com'))),
+  ).toEqual([]);
 
   const get = (name: string) => world.api.send('GET', `/v1/tenants/${name}/connection?endpoints=own`);
   expect((await get('acme')).body.endpoints).toEqual(['https://etcd.example.com:2379']);

@@ -190,7 +190,10 @@ test('each option of the spec has an input, which shows its default and sends it
 test('every action has a button, and those that cut off clients are in the danger zone', () => {
   const since = '2026-12-01T00:00:00Z';
   const resting = { hibernated: { since, revision: 1, bytes: 1 }, paused: { since, by: 'anna', reason: '' } };
-  const sections = [{}, resting].flatMap((changed) => settingSections(tenantDocument('acme', changed)));
+  const rotating = { certificateAuthority: { validUntil: since, rotation: {} as never } };
+  const sections = [{}, resting, rotating].flatMap((changed) =>
+    settingSections(tenantDocument('acme', changed)),
+  );
   const idsIn = (shown: typeof sections) =>
     shown.flatMap(({ rows }) => rows.flatMap(({ action }) => action?.id ?? []));
   const placed = [...idsIn(sections), ...backupActions.map(({ id }) => id)];
@@ -244,5 +247,5 @@ test('a form sends only the changed fields', () => {
 
 test('destructive actions require the tenant name as confirmation', () => {
   const destructive = actions.map(({ id }) => id).filter(isDisruptive);
-  expect(destructive).toEqual(['approve', 'revoke', 'retire-ca', 'hibernate', 'delete']);
+  expect(destructive).toEqual(['approve', 'revoke', 'finish-rotation', 'retire-ca', 'hibernate', 'delete']);
 });

@@ -1,11 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  backupChartOf,
-  checkRestorePoint,
-  describeBackupLag,
-  positionOf,
-  ticksOf,
-} from '../../console/model/backup-chart.ts';
+import { backupChartOf, describeBackupLag, positionOf, ticksOf } from '../../console/model/backup-chart.ts';
 import { hourMs } from '../../contracts/lib/time-units.ts';
 import { backupList } from './documents.ts';
 
@@ -34,10 +28,6 @@ describe('the backup chart', () => {
   test('can be drawn before the first backup', () => {
     const chart = backupChartOf({ ...list, backups: [], restorable: null }, now);
     expect(chart.to).toBeGreaterThan(chart.from);
-    expect(checkRestorePoint(chart, now - 1_000, now)).toEqual({
-      isPossible: false,
-      description: 'There is no backup for this time.',
-    });
   });
 
   test.each([1, 24, undefined])('has a few round ticks (%s h)', (hours) => {
@@ -49,47 +39,11 @@ describe('the backup chart', () => {
   });
 });
 
-describe('a restore point', () => {
-  const chart = backupChartOf(list, now);
-
-  test('in the last day can be restored to the second', () => {
-    expect(checkRestorePoint(chart, now - 2 * hourMs, now)).toEqual({
-      isPossible: true,
-      description: 'This time can be restored.',
-    });
-  });
-
-  test('that is not in S3 yet reports the missing period', () => {
-    expect(checkRestorePoint(chart, now, now).description).toMatch(
-      /The last .* of changes are not in S3 yet/,
-    );
-  });
-
-  test('in a gap has a warning, and the chart shows the gap', () => {
-    const [from, to] = [now - 3 * hourMs, now - 2 * hourMs];
-    const [since, until] = [new Date(from).toISOString(), new Date(to).toISOString()];
-    const withGap = backupChartOf(
-      { ...list, gaps: [{ cause: 'missing', afterRevision: 7, since, until }] },
-      now,
-    );
-    expect(withGap.gaps).toEqual([{ from, to }]);
-    for (const at of [from + 1_000, to - 1_000])
-      expect(checkRestorePoint(withGap, at, now).description).toContain('in a gap');
-    for (const at of [from, to])
-      expect(checkRestorePoint(withGap, at, now).description).toBe('This time can be restored.');
-  });
-
-  test('in the future cannot be restored', () => {
-    expect(checkRestorePoint(chart, now + 60_000, now).isPossible).toBe(false);
-  });
-
-  test('before the point-in-time window falls back to a full snapshot', () => {
-    const short = backupChartOf(
-      { ...list, restorable: { ...list.restorable!, from: new Date(now - hourMs).toISOString() } },
-      now,
-    );
-    expect(checkRestorePoint(short, now - 5 * hourMs, now).description).toMatch(/uses the full snapshot/);
-  });
+test('the chart shows the gaps that the API reports', () => {
+  const [from, to] = [now - 3 * hourMs, now - 2 * hourMs];
+  const [since, until] = [new Date(from).toISOString(), new Date(to).toISOString()];
+  const gaps = [{ cause: 'missing' as const, afterRevision: 7, since, until }];
+  expect(backupChartOf({ ...list, gaps }, now).gaps).toEqual([{ from, to }]);
 });
 
 test('the backup lag is shown as an upper bound with the time of its measurement', () => {

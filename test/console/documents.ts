@@ -6,7 +6,9 @@ import type {
   MemberSample,
   TenantDocument,
 } from '../../console/model/types.ts';
+import { nextStepsOf } from '../../lambdas/api-kit/next-steps.ts';
 import { requestRules } from '../../lambdas/api-kit/refusals.ts';
+import type { TenantState } from '../../lambdas/api-kit/tenant-document.ts';
 import type { TeamDocument } from '../../lambdas/features/5-oversight/teams/document.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import { conditionTypes } from '../../lambdas/model/record/condition.ts';
@@ -72,10 +74,19 @@ const allAccepted = Object.fromEntries(
   Object.keys(requestRules).map((name) => [name, { accepted: true }]),
 ) as TenantDocument['requests'];
 
+/** Adds the next steps that the API would give, or updates them after a test has changed the document. */
+export const withNextSteps = (
+  tenant: TenantState,
+  operations: readonly Operation[] = [],
+): TenantDocument => ({
+  ...tenant,
+  nextSteps: nextStepsOf(tenant, operations, new Date()),
+});
+
 export function tenantDocument(tenantId: string, changed: Partial<TenantDocument> = {}): TenantDocument {
   const number = [...tenantId].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 99_991, 7);
   const members = [0, 1, 2].map((index) => memberDocument(number * 3 + index));
-  return {
+  return withNextSteps({
     tenantId,
     id: ulid(number),
     restoredFrom: null,
@@ -152,7 +163,7 @@ export function tenantDocument(tenantId: string, changed: Partial<TenantDocument
     requests: allAccepted,
     cancellations: {},
     ...changed,
-  };
+  });
 }
 
 export const operation = (tenantId: string, changed: Partial<Operation> = {}): Operation => ({

@@ -8,7 +8,7 @@ import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts'
 import type { ZoneClosure } from '../../lambdas/model/zone-closure.ts';
 import { closedZoneOf } from '../../lambdas/model/zone-closure.ts';
 import { availabilityReport } from './availability-scene.ts';
-import { certificateList, logLines, memberSamples, zones } from './documents.ts';
+import { certificateList, logLines, memberSamples, withNextSteps, zones } from './documents.ts';
 
 /** A fake of the API routes that the console uses. It serves the given documents and records writes. */
 export interface FakeApi {
@@ -63,7 +63,10 @@ export async function fakeApi(
           availabilityReport(name, searchParams.get('since'), n > 0),
         ),
       };
-    if (pathname === '/v1/tenants') return pageOf([...tenants.values()], searchParams);
+    if (pathname === '/v1/tenants') {
+      const page = pageOf([...tenants.values()], searchParams);
+      return { ...page, items: page.items.map((tenant) => withNextSteps(tenant)) };
+    }
     const [, tenantId = '', subpath = ''] = /^\/v1\/tenants\/([^/]+)(?:\/(.+))?$/.exec(pathname) ?? [];
     const tenant = tenants.get(tenantId);
     if (method !== 'GET') {
@@ -88,7 +91,7 @@ export async function fakeApi(
       return { items: memberSamples(names, Number(searchParams.get('step')), searchParams.get('since')!) };
     }
     if (subpath === 'backups') return backups.get(tenantId);
-    return subpath === '' ? tenant : undefined;
+    return subpath === '' ? tenant && withNextSteps(tenant, operations.get(tenantId)) : undefined;
   }
 
   const server = createServer(async (request, response) => {

@@ -131,7 +131,7 @@ test('a firing alarm needs attention unless a repair is running', () => {
   const alarms = { etcd: ['NOSPACE'], cloudWatch: ['space'] };
   expect(rowFor('full', { alarms })).toMatchObject({
     status: 'attention',
-    summary: 'Alarms are firing: NOSPACE, space.',
+    summary: 'Look into the alarms. Alarms are firing: NOSPACE, space.',
     usage: { percent: 12, revision: 4_861_330 },
   });
   expect(rowFor('full', { alarms, remediation })).toMatchObject({
@@ -145,6 +145,6 @@ test('a database that will soon be full needs attention, although its condition 
   const space = { ...first!, type: 'SpaceAvailable', reason: 'GrowingFast', message: 'It grows.' } as const;
   expect(rowFor('full', { conditions: [space] })).toMatchObject({
     status: 'attention',
-    summary: 'It grows.',
+    summary: 'Free or add space. It grows.',
   });
 });

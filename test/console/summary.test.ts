@@ -1,15 +1,18 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { operationLines, tenantLines } from '../../cli/terminal/show-tenant.ts';
 import { statusOf } from '../../console/model/fleet.ts';
 import { summaryOf } from '../../console/model/summary/summary.ts';
 import type { Condition, Operation, TenantDetails, TenantDocument } from '../../console/model/types.ts';
 import { tenantDocument as documentOf } from '../../lambdas/api-kit/tenant-document.ts';
 import { activities } from '../../lambdas/engine/activities.ts';
-import { activityOf } from '../../lambdas/engine/activity-of.ts';
+import { activityOf, hasActivity } from '../../lambdas/engine/activity-of.ts';
+import { freshMs } from '../../lambdas/engine/age.ts';
 import { apiOver } from '../lambdas/api/over-world.ts';
+import { signed } from '../lambdas/api/world.ts';
 import { all, paused, since } from '../lambdas/engine/activity-examples.ts';
 import { failing, kill, record, started } from '../lambdas/features/repair/world.ts';
-import { memberDocument, operation, tenantDocument } from './documents.ts';
+import { memberDocument, operation, tenantDocument, withNextSteps } from './documents.ts';
 
 const now = Date.parse(since);
 const alone = (tenant: TenantDocument): TenantDetails => ({ tenant, operations: [] });
@@ -86,7 +89,7 @@ describe('with the real control plane, the Overview follows', () => {
     const { world, shows } = await watched({ volume: 'ebs' });
     failing(world.volumes, 'copy');
     kill(world, 2);
-    await shows('No | Recovery in progress | Wait for the recovery');
+    await shows('No | Recovery in progress | Wait for the recovery, or skip the disks');
   });
 
   test('a hibernation, a wake and a deletion', async () => {
@@ -102,11 +105,61 @@ describe('with the real control plane, the Overview follows', () => {
     await shows('No longer | Deletion in progress | Nothing');
   });
 
+  test('a CA rotation that waits for its clients, and finishes it', async () => {
+    const { api, shows } = await watched();
+    const issue = () => api.send('POST', '/credentials', { user: 'app', ttlSeconds: 30 * 86_400 });
+    await issue();
+    await api.ended(await api.ask('POST', '/ca/rotate'));
+    const waiting = await shows('Yes | Nothing | Finish the CA rotation');
+    expect(statusOf(waiting.tenant)).toBe('attention');
+    expect(tenantLines(waiting.tenant, new Date(now)).join('\n')).toMatch(
+      /Next step +Finish the CA rotation.*: app\b.*Run: nanny cert rotate-ca acme --finish/s,
+    );
+    await issue();
+    const { body } = summaryOf(waiting, now).todos[0]!.action!.plan('acme', {}).call;
+    await api.ended(await api.ask('POST', '/ca/rotate', body));
+    expect((await shows(healthy)).tenant.certificateAuthority?.rotation).toBeNull();
+  });
+
+  test('an upgrade that waits for its window, as the queue does, and its cancellation', async () => {
+    const { world, api, shows } = await watched();
+    const start = new Date(world.clock.now().getTime() + 6 * 3_600_000).toISOString().slice(11, 16);
+    await api.send('PATCH', '', { spec: { maintenanceWindow: `daily ${start} 1h` } });
+    const id = await api.ask('PATCH', '', { spec: { version: '3.7.5' } });
+    const { tenant } = await shows('Yes | Version change is scheduled | Nothing');
+    expect(statusOf(tenant)).toBe('healthy');
+    const queue = async () => {
+      await world.settle(10);
+      return (await api.app.request('/v1/fleet/queue', {}, signed())).json();
+    };
+    expect(await queue()).toMatchObject({
+      planned: { scheduled: 1 },
+      next: [{ tenantId: 'acme', startsAt: expect.stringContaining(start) }],
+    });
+    const { operation } = (await api.send('POST', `/operations/${id}/cancel`)).body;
+    expect(operationLines([operation], new Date(now))[0]).toMatch(/^patch +cancelled/);
+    expect((await api.send('GET', '')).body.queued).toBeNull();
+    expect(await queue()).toMatchObject({ next: [] });
+  });
+
+  test('a long recovery, and does not call its new cluster unknown', async () => {
+    const world = await started({ dataBytes: 16 * 2 ** 30 });
+    const api = await apiOver(world);
+    await api.ended(await api.ask('POST', '/backups'));
+    kill(world, 3);
+    await world.until(async () => hasActivity(await record(world), 'regrowing'), 3_600);
+    const { body: tenant } = await api.send('GET', '');
+    expect(world.clock.now().getTime() - Date.parse(tenant.seenAt)).toBeGreaterThan(freshMs);
+    expect(answers(alone(tenant))).toMatch(/^(Yes|No).* \| Recovery in progress \| (?!Check the control)/);
+  });
+
   test('a control plane that has stopped checking', async () => {
     const world = await started();
     const anHourLater = new Date(world.clock.now().getTime() + 3_600_000);
     const tenant = documentOf(await record(world), world.cell, [], anHourLater);
-    expect(answers(alone(tenant))).toBe('Unknown | Health checks are late | Check the control plane');
+    expect(answers(alone(withNextSteps(tenant)))).toBe(
+      'Unknown | Health checks are late | Check the control plane',
+    );
   });
 });
 
@@ -209,7 +262,8 @@ const examples: [activity: TenantDocument['activity'], expected: string, ...part
 ];
 
 /** The parts have only the fields that the answers depend on. */
-const tenantWith = (...parts: object[]): TenantDocument => Object.assign(tenantDocument('acme'), ...parts);
+const tenantWith = (...parts: object[]): TenantDocument =>
+  withNextSteps(Object.assign(tenantDocument('acme'), ...parts));
 
 test.each(examples)('while %s: %s', (activity, expected, ...parts) => {
   expect(answers(alone(tenantWith({ activity }, ...parts)))).toBe(expected);
@@ -230,10 +284,9 @@ test('work is shown as paused exactly when the control plane holds it', () => {
 test('blocked work asks the operator, with its cause stated once', () => {
   const message = 'No member is left, and no backup can be used';
   const steps = [{ name: 'blocked', detail: message, startedAt: since, outcome: 'running' as const }];
-  const details = {
-    tenant: tenantWith({ activity: 'recovering' }, repair('recover', message), down('QuorumLost')),
-    operations: [operation('acme', { operationId: 'r', endedAt: undefined, message, steps })],
-  };
+  const tenant = tenantWith({ activity: 'recovering' }, repair('recover', message), down('QuorumLost'));
+  const operations = [operation('acme', { operationId: 'r', endedAt: undefined, message, steps })];
+  const details = { tenant: withNextSteps(tenant, operations), operations };
   expect(answers(details)).toBe('No | Recovery is blocked | Unblock the work');
   expect(timesStated(message, details)).toBe(1);
 });
@@ -262,4 +315,9 @@ test('while a member is replaced, an older message about unhealthy members is le
 
 test('a tenant that can no longer be read is not said to serve', () => {
   expect(summaryOf(alone(tenantWith()), now, true).service.title).toBe('Unknown');
+});
+
+test('a deployment that reports no next steps is not taken to need nothing', () => {
+  const tenant = { ...tenantWith(), nextSteps: undefined as never };
+  expect(answers(alone(tenant))).toBe('Yes | Nothing | Upgrade the deployment');
 });

@@ -9,6 +9,7 @@ import {
 } from '../../../contracts/api/connection/connection.ts';
 import {
   type ConnectionFormat,
+  defaultUser,
   type Format,
   formats,
   formatsWhere,
@@ -24,6 +25,7 @@ import {
   writeClient,
 } from '../../credentials/client-files.ts';
 import { userNameFor, withEtcdUser } from '../../credentials/client-user.ts';
+import { compactionWarning } from '../../credentials/compaction-warning.ts';
 import { readInstalled } from '../../credentials/installed-client.ts';
 import { passwordFileIn } from '../../credentials/password.ts';
 import { userName } from '../../credentials/user-name.ts';
@@ -122,7 +124,7 @@ const hasCommonName = ({ commonName, format, recipe }: ConnectOptions): boolean 
 
 /** Without --user, a folder's certificate keeps its user, so that running the command again only renews it. */
 async function chooseUser(options: ConnectOptions, out: string | undefined) {
-  const { user: own = 'client', usesNoKeys } = formats[options.format];
+  const { user: own = defaultUser, usesNoKeys } = formats[options.format];
   if (usesNoKeys) return { user: options.user ?? own, permissions: {} };
   const permissions = permissionsOf(options);
   const mayKeep = out !== undefined && permissions === undefined && own !== rootUser;
@@ -143,7 +145,7 @@ async function connect(context: CommandContext, options: ConnectOptions, tenantI
   const tenant = await (needsSpec ? api.call('getTenant', { tenantId }) : findTenant(api, tenantId));
   const known = { tenantId, spec: tenant?.spec };
   const connection = { ...present, ...(tenant && httpOf(tenant.spec)) };
-  const warning = tenant && format.compactedBy && compactionWarning(options.format, tenant);
+  const warning = tenant && compactionWarning(options.format, tenant);
   if (warning !== undefined) context.progress(warning);
   if (options.format === 'prometheus' && present.hasCellEndpoint) context.progress(scrapingNote);
 
@@ -255,18 +257,6 @@ function checkOptions(options: ConnectOptions): void {
     const chosen = options.recipe ? `recipe ${options.recipe}` : `format ${options.format}`;
     throw new UsageError(`The ${chosen} takes a single URL. Omit --endpoints to use the tenant's DNS name.`);
   }
-}
-
-/** A Kubernetes API server needs the history of the last five minutes, and compacts older revisions itself. */
-function compactionWarning(name: ConnectionFormat, { tenantId, spec }: TenantDocument): string | undefined {
-  const isOff = spec.autoCompaction.mode === 'off';
-  const resize = (value: string) => `nanny resize ${tenantId} --auto-compaction ${value} --wait`;
-  if (formats[name].compactedBy === 'client') {
-    if (isOff) return undefined;
-    return `Warning: "${tenantId}" has auto-compaction on, but the API server also compacts. Turn it off: ${resize('off')}`;
-  }
-  if (!isOff) return undefined;
-  return `Warning: "${tenantId}" has auto-compaction off, and ${name} does not compact. Unless another client does, turn it on: ${resize('5m')}`;
 }
 
 /** The tenant's client CA that belongs to the key in `file`. @throws UsageError */

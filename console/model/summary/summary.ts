@@ -24,7 +24,7 @@ const isReplacingUnhealthy = ({ conditions, members }: TenantDocument): boolean 
 /** @param isOutdated the console can no longer read the tenant, so `details` are the last that it got */
 export function summaryOf(details: TenantDetails, now: number, isOutdated = false): Summary {
   const { tenant } = details;
-  const [service, todos] = [serviceOf(tenant), todosOf(details)];
+  const [service, todos] = [serviceOf(tenant), todosOf(tenant)];
   const statesQuorum = service.state === 'at-risk' || readinessOf(tenant).reason === 'QuorumLost';
   const stated = [
     'Ready',

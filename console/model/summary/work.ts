@@ -1,4 +1,4 @@
-import { migrationStatus } from '../../../client/text/migration.ts';
+import { migrationText } from '../../../client/text/migration.ts';
 import { waitingText } from '../../../client/text/queue.ts';
 import { closedZoneNote } from '../../../client/text/zones.ts';
 import { operationNoun } from '../../../contracts/api/wording/operations.ts';
@@ -40,7 +40,7 @@ const rules: Readonly<
 /** A newer control plane may report an activity that is not listed. */
 const ruleOf = (tenant: TenantDocument) => rules[tenant.activity] ?? rules.serving;
 
-export const isHeldByPause = (tenant: TenantDocument): boolean => Boolean(tenant.paused) && ruleOf(tenant)[1];
+const isHeldByPause = (tenant: TenantDocument): boolean => Boolean(tenant.paused) && ruleOf(tenant)[1];
 
 const currentOf = (tenant: TenantDocument) =>
   (ruleOf(tenant)[0] === 'repair' && tenant.remediation) || tenant.operation || tenant.remediation;
@@ -49,7 +49,7 @@ const currentOf = (tenant: TenantDocument) =>
 export const currentOperation = ({ tenant, operations }: TenantDetails): Operation | undefined =>
   operations.find(({ operationId }) => operationId === currentOf(tenant)?.operationId);
 
-export const isWaitingIn = (operation: Operation | undefined, wait: string): boolean =>
+const isWaitingIn = (operation: Operation | undefined, wait: string): boolean =>
   operation?.steps.at(-1)?.name === wait && operation.endedAt === undefined;
 
 const work = (
@@ -92,7 +92,7 @@ function mainWork(details: TenantDetails): Work {
     return work('waiting', `${title} is waiting`, 'It needs your approval to continue');
   if (isWaitingIn(open, 'blocked'))
     return work('waiting', `${title} is blocked`, 'It continues when the cause is gone');
-  if (isWaitingIn(open, 'wait-for-window')) return work('waiting', `${title} is scheduled`, message);
+  if ('startsAt' in current) return work('waiting', `${title} is scheduled`);
   const isRepair = current === remediation;
   return work(
     'running',
@@ -113,7 +113,7 @@ function idleWork(tenant: TenantDocument): Work {
 
 function migrationWork(tenant: TenantDocument): Work {
   const stage = tenant.departure?.state ?? tenant.migration?.stage ?? '';
-  const text = migrationStatus(tenant)?.text;
+  const text = migrationText(tenant);
   if (stage === 'stopped') return work('idle', 'Nothing', text);
   return ['launching', 'rehearsing', 'cutting-over', 'held', 'stopping'].includes(stage)
     ? work('running', 'Migration in progress', text)

@@ -209,6 +209,8 @@ const table = {
   },
 } satisfies Record<string, Format>;
 
+export const defaultUser = 'client';
+
 export type ConnectionFormat = keyof typeof table;
 
 /** Every format of `nanny connect`. */

@@ -1,7 +1,7 @@
 import { casual, GB, type ParsedResult } from 'chrono-node/en';
-import { dayMs } from '../../lib/time-units.ts';
+import { dayMs, minuteMs } from '../../lib/time-units.ts';
 import { readDuration } from './durations.ts';
-import { inZone, namedZone, wallText, type Zone } from './time-zones.ts';
+import { atOffset, inZone, namedZone, wallText, type Zone } from './time-zones.ts';
 import { tidy, UnclearText } from './unclear.ts';
 import { isAbbreviation, readAbbreviation } from './zone-abbreviations.ts';
 
@@ -13,8 +13,17 @@ export interface Reader {
   readonly takesDays?: boolean;
 }
 
-const expected =
-  'must be a time such as "2026-12-17 18:40", "18:40", "10m ago", "yesterday 14:00" or 2026-12-17T18:40:00Z';
+/** A minute ago. An example must be accepted, so it is neither in the future nor older than the backups. */
+const recently = (now: Date): number => Math.floor(now.getTime() / minuteMs - 1) * minuteMs;
+
+/** The instant as it would be typed in the zone. */
+function example(at: number, zone: Zone | undefined): string {
+  const wall = zone && at + zone.offsetAt(at) * minuteMs;
+  return wall ? `"${wallText(wall).replace('T', ' ')}"` : `"${wallText(at)}Z"`;
+}
+
+const notATime = (now: Date, zone: Zone | undefined): UnclearText =>
+  new UnclearText(`must be a time such as "1m ago" or ${example(recently(now), zone)}`);
 
 /**
  * A moment as people type it: `2026-12-17 18:40`, `18:40`, `10m ago`, `yesterday 14:00`, with a zone (`CET`, `+01:00`, `Europe/Berlin`)
@@ -36,8 +45,11 @@ export function readTime(text: string, { now, zone: given, takesDays }: Reader):
   const readers = typeof given === 'string' ? namedZone(given) : given;
   const { rest, zone = readers, abbreviated } = splitZone(extended, readers);
   const result = parse(rest, now, zone);
-  if (!takesDays && !result.start.isCertain('hour'))
-    throw new UnclearText(`needs a time of day, such as "${dateOf(result)} 14:00"`);
+  if (!takesDays && !result.start.isCertain('hour')) {
+    const afternoon = Date.parse(`${dateOf(result)}T14:00Z`);
+    const at = Math.min(recently(now), atOffset(afternoon, zone?.offsetAt(afternoon) ?? 0));
+    throw new UnclearText(`needs a time of day, such as ${example(at, zone)}`);
+  }
   const offset = result.start.isCertain('timezoneOffset') ? result.start.get('timezoneOffset') : null;
   if (offset === null) {
     abbreviated?.checkSeason(wallOf(result));
@@ -110,8 +122,10 @@ const withoutToolForms = (text: string): string =>
 const age = /^(?:\d+(?:\.\d+)?\s*(?:[smhdw]|(?:sec|second|min|minute|hr|hour|day|week)s?)\s*)+$/i;
 
 /** A moment in the past. It may also be an age, such as `2h`. @throws UnclearText */
-export const readPastTime = (text: string, reader: Reader): Date =>
-  readTime(age.test(text.trim()) ? `${text.trim()} ago` : withLongAge(text), reader);
+export function readPastTime(text: string, reader: Reader): Date {
+  const typed = tidy(text);
+  return readTime(age.test(typed) ? `${typed} ago` : withLongAge(typed), reader);
+}
 
 const withLongAge = (text: string): string =>
   text
@@ -137,7 +151,7 @@ function parse(text: string, now: Date, zone: Zone | undefined): ParsedResult {
     return isAll ? result : undefined;
   });
   const result = american ?? british;
-  if (!result) throw new UnclearText(expected);
+  if (!result || Number.isNaN(wallOf(result))) throw notATime(now, zone);
   if (american && british && dateOf(american) !== dateOf(british)) {
     throw new UnclearText(`may mean ${dateOf(american)} or ${dateOf(british)}: write the date like that`);
   }
@@ -156,9 +170,7 @@ function wallOf(result: ParsedResult): number {
   const [hour, minute, second, ms] = (['hour', 'minute', 'second', 'millisecond'] as const).map((part) =>
     start.isCertain(part) ? start.get(part)! : 0,
   );
-  const wall = new Date(`${dateOf(result)}T00:00:00Z`).setUTCHours(hour!, minute, second, ms);
-  if (Number.isNaN(wall)) throw new UnclearText(expected);
-  return wall;
+  return new Date(`${dateOf(result)}T00:00:00Z`).setUTCHours(hour!, minute, second, ms);
 }
 
 function resolve(result: ParsedResult, now: Date, zone: Zone | undefined): Date {

@@ -23,10 +23,14 @@ export const longestText = 200;
 
 /**
  * Trims the text and reduces each run of white space to one space, so that no pattern has to step back through one.
+ * It also drops the quotes of an example that was copied from a message into a form.
  * @throws UnclearText if it is too long
  */
 export function tidy(text: string): string {
-  const tidied = text.trim().replaceAll(/\s+/g, ' ');
+  const tidied = text
+    .trim()
+    .replaceAll(/\s+/g, ' ')
+    .replace(/^"([^"]*)"$/, '$1');
   if (tidied.length <= longestText) return tidied;
   throw new UnclearText(`is longer than ${longestText} characters`);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readTime } from '../../../contracts/api/values/times.ts';
+import { readPastTime, readTime } from '../../../contracts/api/values/times.ts';
 
 /** A Saturday noon in Berlin, which is an hour ahead of UTC in winter. */
 const now = new Date('2026-12-19T11:00:00Z');
@@ -137,4 +137,24 @@ test('a reader without a default zone refuses times without a zone', () => {
   expect(() => readTime('2026-12-17 18:40', { now })).toThrow(
     'has no time zone: write 2026-12-17T18:40Z for UTC, or an offset such as 2026-12-17T18:40+01:00',
   );
+});
+
+test.each([
+  ['before lunch', 'Asia/Tokyo'],
+  ['before lunch', undefined],
+  ['today', 'UTC'],
+  ['today', undefined],
+])('every example in the refusal of "%s" is a recent time, also with its quotes (%s)', (text, zone) => {
+  const reader = { now: new Date('2027-03-01T05:00:30Z'), zone };
+  const examples = () => {
+    try {
+      return [readPastTime(text, reader).toISOString()];
+    } catch (error) {
+      return (error as Error).message.match(/"[^"]+"/g)!;
+    }
+  };
+  for (const example of examples())
+    expect(reader.now.getTime() - readPastTime(example, reader).getTime()).toSatisfy(
+      (ageMs: number) => ageMs >= 0 && ageMs <= 120_000,
+    );
 });

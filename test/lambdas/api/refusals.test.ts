@@ -36,6 +36,7 @@ const requests: Record<RequestName, readonly Sent[]> = {
   issue: [['POST', '/credentials', { user: 'alice' }]],
   revoke: [['POST', '/credentials/withdraw', { certificate: 'a certificate' }]],
   rotateCa: [['POST', '/ca/rotate']],
+  finishRotation: [['POST', '/ca/rotate', { finish: true }]],
   retireCa: [['POST', '/ca/rotate', { retireOldNow: true }]],
   delete: [['DELETE', '']],
 };

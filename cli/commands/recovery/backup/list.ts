@@ -59,6 +59,10 @@ function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
       ...gaps.map((gap) => `Gap         ${describeGap(gap, (at) => clockTime(at, now))}`),
     );
   }
+  if (list.earlierFrom)
+    lines.push(
+      `Earlier     times since ${clockTime(list.earlierFrom, now)}, of an earlier cluster. To check one: nanny restore ${tenantId} --to <time> --dry-run`,
+    );
   if (backups.length > 0 && backups.every(({ damaged }) => damaged !== undefined))
     lines.push('Restorable  nothing: every full snapshot is damaged or missing');
   if (rpoSeconds !== null && rpoAt !== null) {

@@ -2,13 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { judgeCertificates } from '../../../../cli/check/deployed/tenants.ts';
 import { createClientCa } from '../../../../cli/credentials/create-client-ca.ts';
-import { attentionReason } from '../../../../console/model/fleet.ts';
 import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import type { TenantAlarms } from '../../../../lambdas/engine/ports/alarms.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { ensureAlarms } from '../../../../lambdas/features/5-oversight/monitoring/steps.ts';
 import { type CliWorld, createWorldWithTenant } from '../../../cli/world.ts';
-import { tenantDocument } from '../../../console/documents.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 
 describe('the expiry of a client certificate', () => {
@@ -36,7 +34,9 @@ describe('the expiry of a client certificate', () => {
     const renew = `nanny cert issue acme --user payroll --ttl ${ttl} --no-common-name`;
     expect((await world.run(['get', 'acme'])).out).toContain(renew);
     expect(await checked()).toMatchObject({ level: 'warning', remedy: expect.stringContaining(renew) });
-    expect(attentionReason(tenantDocument('acme', { expiring: (await tenant()).expiring }))).toContain(renew);
+    expect((await tenant()).nextSteps).toContainEqual(
+      expect.objectContaining({ urgency: 'soon', command: renew }),
+    );
   });
 
   test('is not announced for an hour or a day, and those do not hide a long-lived certificate', async () => {

@@ -41,7 +41,7 @@ test('each loss has an alarm with its revisions and period, and is shown until i
   const { body: tenant } = await api.send('GET', '');
   expect(tenantLines(tenant, world.clock.now()).join()).toContain('nanny acknowledge acme --loss 2');
   expect(judgeTenants({ items: [tenant], unreadable: [] }).says).toContain('unacknowledged loss');
-  expect(attentionReason(tenant)).toBe(tenant.losses[0].message);
+  expect(attentionReason(tenant)).toContain(tenant.losses[0].message);
 
   await api.send('POST', '/losses/acknowledge', { id: 2, reason: 'replayed' });
   expect((await api.send('GET', '')).body.losses).toMatchObject([{ id: 3 }]);

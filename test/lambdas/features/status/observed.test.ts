@@ -4,6 +4,7 @@ import { outOfMemoryPhrase } from '../../../../contracts/etcd/memory.ts';
 import { tenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
 import { withStoppedTasks } from '../../../../lambdas/features/3-maintenance/membership/stopped-tasks.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
+import { withNextSteps } from '../../../console/documents.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 
 let world: World;
@@ -17,7 +18,9 @@ beforeEach(async () => {
 const record = async () => (await world.store.get('acme'))!;
 const shown = (tenant: TenantRecord) => {
   const now = world.clock.now();
-  return tenantLines(tenantDocument(tenant, { namespaceName: 'internal' }, [], now), now).join('\n');
+  return tenantLines(withNextSteps(tenantDocument(tenant, { namespaceName: 'internal' }, [], now)), now).join(
+    '\n',
+  );
 };
 
 test('conditions about etcd are Unknown while only the nannies answer', async () => {

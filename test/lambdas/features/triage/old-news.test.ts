@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { type TenantDocument, tenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
+import { type TenantState, tenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
 import { simCell } from '../../../fakes/sim/cell.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 
@@ -18,9 +18,8 @@ beforeEach(async () => {
 const record = async () => (await world.store.get('acme'))!;
 const names = () => world.ecs.alive('acme').map(({ memberName }) => memberName);
 /** As a GET answers it. */
-const read = async (): Promise<TenantDocument> =>
-  tenantDocument(await record(), simCell, [], world.clock.now());
-const condition = ({ conditions }: TenantDocument, type: string) =>
+const read = async (): Promise<TenantState> => tenantDocument(await record(), simCell, [], world.clock.now());
+const condition = ({ conditions }: TenantState, type: string) =>
   conditions.find((entry) => entry.type === type)!;
 const halt = (state: 'not-ready' | 'ready') => {
   for (const name of names().slice(0, 2)) world.members.setState(name, state);

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { judgeVersions } from '../../../../cli/check/deployed/tenants.ts';
-import { todosOf } from '../../../../console/model/summary/todos.ts';
 import { tenantDeprecation } from '../../../../lambdas/features/1-cluster/versions/deprecation.ts';
 import { createWorld } from '../../api/world.ts';
 
@@ -23,12 +22,12 @@ test('a spec that names a version which has left the image keeps working, with a
   );
 });
 
-test('the check and the console name the version, the reason and the command', async () => {
+test('the check and the next steps name the version, the reason and the command', async () => {
   const { tenant } = await tenantOn('3.6.16');
   const all = /3\.6\.16 is deprecated: .* other users' keys.*nanny upgrade acme --version 3\.6\.18/;
   expect(judgeVersions([tenant]).level).toBe('warning');
   expect(JSON.stringify(judgeVersions([tenant]))).toMatch(all);
-  expect(JSON.stringify(todosOf({ tenant, operations: [] }))).toMatch(all);
+  expect(JSON.stringify(tenant.nextSteps)).toMatch(all);
 });
 
 test('a tenant can be patched to an added version, and is told how to add another', async () => {
@@ -59,5 +58,5 @@ test('if the deployment lacks the newer version, the advice begins with the step
     /lacks etcd 3\.6\.18.*etcdVersions.*nanny local fetch 3\.6\.18.*nanny (upgrade|fleet patch)/;
   expect(tenant.deprecation.message).toMatch(inOrder);
   expect(JSON.stringify(judgeVersions([tenant]))).toMatch(inOrder);
-  expect(JSON.stringify(todosOf({ tenant, operations: [] }))).toMatch(inOrder);
+  expect(JSON.stringify(tenant.nextSteps)).toMatch(inOrder);
 });

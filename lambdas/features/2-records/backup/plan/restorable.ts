@@ -87,8 +87,7 @@ export function restorableOf(
 
   const history = historyOf(tenant, ofIncarnation, snapshots, listed);
   const { revision, at: until } = endOfReplay(history, newest);
-  const windowStart = iso(now.getTime() - tenant.spec.backup.pointInTimeHours * 3_600_000);
-  const from = later(oldest.contentAt, windowStart);
+  const from = later(oldest.contentAt, windowStart(tenant, now));
 
   const broken = gapsBetweenSnapshots(history, now);
   const untimed = untimedGaps(tenant, history).filter((gap) => !broken.some((other) => overlaps(gap, other)));
@@ -98,6 +97,27 @@ export function restorableOf(
   // A hibernated tenant's last state may be older than the window.
   const endsBeforeWindow = until < from;
   return { from: endsBeforeWindow ? until : from, until, revision, gaps };
+}
+
+const windowStart = ({ spec }: TenantRecord, now: Date): string =>
+  iso(now.getTime() - spec.backup.pointInTimeHours * 3_600_000);
+
+/** Where the tenant's earlier clusters begin within the point-in-time window. Their deltas are not checked for gaps. */
+export function earlierFromOf(
+  tenant: TenantRecord,
+  backups: readonly Backup[],
+  current: Restorable,
+  now: Date,
+): string | undefined {
+  const { firstIncarnation = 1, incarnation } = tenant;
+  const [oldest] = backups
+    .filter(
+      (each) =>
+        !each.damaged && each.incarnation >= firstIncarnation && each.incarnation < incarnation.number,
+    )
+    .map(({ contentAt }) => later(contentAt, windowStart(tenant, now)))
+    .sort();
+  return oldest !== undefined && oldest < current.from ? oldest : undefined;
 }
 
 function historyOf(

@@ -20,7 +20,7 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { callersOf } from '../../../1-cluster/operations/callers.ts';
 import { addDeferred, deferredOf } from '../../../1-cluster/operations/deferred.ts';
 import { withoutMismatch } from '../plan/mismatch.ts';
-import { type Restorable, restorableOf } from '../plan/restorable.ts';
+import { earlierFromOf, type Restorable, restorableOf } from '../plan/restorable.ts';
 import { slotAfter } from '../plan/schedule.ts';
 import { rpoOf } from '../plan/stream-progress.ts';
 import { mayBackUp, shippingMemberOf, withBackups } from '../plan/turn.ts';
@@ -39,10 +39,15 @@ export const backupListSchema = z.strictObject({
   /** Newest first. Damaged backups, including those that the bucket lacks, are never used for a restore. */
   backups: z.array(listedBackupSchema),
   /**
-   * Any second in this period can be restored, except for `gaps`. Before `from`, only the listed full snapshots can be
-   * restored. Null if there is no backup yet or the tenant is deleted.
+   * Any second in this period can be restored, except for `gaps`. It covers only the current cluster.
+   * Null if there is no backup yet or the tenant is deleted.
    */
   restorable: z.strictObject({ from: isoTimeSchema, until: isoTimeSchema, revision: z.int() }).nullable(),
+  /**
+   * Present if a restore, recovery or wake has replaced the cluster within the point-in-time window: when the earlier
+   * backups begin. A dry run says whether a time between this and `restorable` can be restored.
+   */
+  earlierFrom: isoTimeSchema.optional(),
   /** Periods within `restorable` to which no restore is possible, oldest first. */
   gaps: z.array(streamGapSchema),
   /**
@@ -108,9 +113,11 @@ function backupListOf(
   now: Date,
 ): z.infer<typeof backupListSchema> {
   const period = tenant && restorableOf(tenant, contents.backups, contents, now);
+  const earlierFrom = period && earlierFromOf(tenant, contents.backups, period, now);
   return {
     backups: withExpiries({ tenant, tombstones, backups: contents.backups }, now),
     restorable: period ? { from: period.from, until: period.until, revision: period.revision } : null,
+    ...(earlierFrom && { earlierFrom }),
     gaps: period?.gaps ?? [],
     ...streamOf(tenant, period, now),
     nextFullAt: tenant && mayBackUp(tenant) ? slotAfter(tenant, now).toISOString() : null,

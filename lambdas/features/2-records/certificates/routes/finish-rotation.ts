@@ -1,7 +1,7 @@
 // Ends the wait of a CA rotation for its clients before the old certificates have expired.
 
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { errorOf, whyNotIdle } from '../../../../api-kit/refusals.ts';
+import { requireAccepted } from '../../../../api-kit/refusals.ts';
 import type { ClientRecord, Rollover } from '../../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { listed } from '../ca.ts';
@@ -19,17 +19,13 @@ export function finishedRollover(
   { clients, lostUntil }: { readonly clients: readonly ClientRecord[]; readonly lostUntil: string | null },
   now: Date,
 ): Rollover {
-  const { tenantId, pki } = tenant;
-  const refusal = whyNotIdle(tenant);
-  if (refusal !== undefined) throw errorOf(refusal);
-  if (pki?.rollover?.phase !== 'grace') {
-    const message = `No rotation of the certificate authority of "${tenantId}" is waiting for clients. See its state: nanny get ${tenantId}`;
-    throw new ApiError('conflict', message);
-  }
+  requireAccepted(tenant, 'finishRotation');
+  const [{ tenantId }, pki] = [tenant, tenant.pki!];
+  const { refusal: rejected, ...rollover } = pki.rollover as Extract<Rollover, { phase: 'grace' }>;
   if (lostUntil !== null || pki.clientsUntil === undefined) {
     throw new ApiError(
       'conflict',
-      `The list of certificates of "${tenantId}" is incomplete, so it is unknown which clients need the old CA. The rotation continues by itself on ${pki.rollover.until}.`,
+      `The list of certificates of "${tenantId}" is incomplete, so it is unknown which clients need the old CA. The rotation continues by itself on ${rollover.until}.`,
     );
   }
   const users = usersOfOldCaOnly(pki, clients, now);
@@ -41,7 +37,6 @@ export function finishedRollover(
         `Give each a new certificate with "nanny cert issue ${tenantId} ${user} --ttl <time> --out <directory>", or revoke those that are no longer used: nanny cert revoke ${tenantId} ${user}`,
     );
   }
-  const { refusal: rejected, ...rollover } = pki.rollover;
   const at = now.toISOString();
   return { ...rollover, until: at, ...(rejected && { refusal: { ...rejected, next: at } }) };
 }

@@ -12,6 +12,7 @@ import { turnOf } from '../../../../model/record/repair.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { waitingUntil } from '../changes.ts';
 import { retirementReason, retirementsOf } from '../plan/retirement.ts';
+import { windowEntryOf } from '../plan/scheduled.ts';
 
 type Deps = Pick<SweepDeps, 'cell' | 'store' | 'clock'>;
 
@@ -45,8 +46,8 @@ export async function noteWaiting(deps: Deps, tenant: TenantRecord, held: string
 }
 
 /**
- * The most urgent thing that the tenant waits for: a repair, the replacement of tasks that AWS will retire, or other
- * planned work.
+ * The most urgent thing that the tenant waits for: a repair, the replacement of tasks that AWS will retire, other
+ * planned work, or the maintenance window.
  */
 function queueEntryOf(
   tenant: TenantRecord,
@@ -70,7 +71,7 @@ function queueEntryOf(
       costMs: costMs * retirements.length,
     };
   }
-  if (held === undefined) return undefined;
+  if (held === undefined) return windowEntryOf(tenant, now);
   return {
     urgency: 'planned',
     reason: held,
