@@ -74,6 +74,18 @@ export function usePoll<T>(key: string, read: () => Promise<T>, interval: PollIn
   };
 }
 
+const debounceMs = 400;
+
+/** The text once it has stopped changing, and undefined until then. */
+export function useSettled(text: string | undefined): string | undefined {
+  const [settled, setSettled] = useState<string>();
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), debounceMs);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled === text ? text : undefined;
+}
+
 /** The current time, for ages and durations. */
 export function useNow(everyMs = 1_000): number {
   const [now, setNow] = useState(Date.now);

@@ -1,25 +1,18 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { api } from './client.ts';
-import { usePoll } from './hooks.ts';
+import { usePoll, useSettled } from './hooks.ts';
 import { planRestore } from './model/actions.ts';
 import { withoutOptions } from './model/form-errors.ts';
 import type { Estimate } from './model/types.ts';
 
-const debounceMs = 400;
-
-export const revisionField = { name: 'to', label: 'Or a revision' };
+export const revisionField = { name: 'to', label: 'Revision' };
 
 /**
  * Keeps the estimate of a restore in place up to date, because clients may go on writing.
  * @param to undefined while there is nothing to estimate
  */
 export function useEstimate(tenantId: string, to: string | undefined, everyMs: number) {
-  const [settled, setSettled] = useState<string>();
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(to), debounceMs);
-    return () => clearTimeout(timer);
-  }, [to]);
-  const target = settled === to ? to : undefined;
+  const target = useSettled(to);
   const read = async (): Promise<Estimate | undefined> => {
     if (target === undefined) return undefined;
     // A suspect backup is estimated too, so that the page can explain it and offer to accept it.

@@ -1,7 +1,7 @@
 /** Shows the API's plan of a change, and asks for the confirmation that it needs. */
 import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Answer, Input } from '../../client/api/request.ts';
-import { listed } from '../../contracts/api/amounts.ts';
+import { clientsToCheck, isWarning, needsConfirmation } from '../../client/text/plan.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { ask, type ConfirmOptions } from './confirm.ts';
@@ -37,21 +37,11 @@ export const keptLines = (tenantId: string, { kept }: Plan): string[] =>
       `${causes[cause]} has changed ${field} of "${tenantId}", so ${value} applies instead of ${declared}. Use "nanny update" to override it.`,
   );
 
-const isWarning = ({ code, needsConfirmation }: Plan['effects'][number]): boolean =>
-  needsConfirmation || code === 'interrupts-clients';
-
 export const effectLines = ({ effects = [] }: { readonly effects?: Plan['effects'] }): string[] =>
   effects.map((effect) => `${isWarning(effect) ? 'Warning' : 'Note'}: ${effect.message}`);
 
-/** The control plane does not know which protocol or name a user connects with, so this names all of them. */
-export async function clientLines(api: Api, tenantId: string, { effects }: Plan): Promise<string[]> {
-  if (!effects.some(({ code }) => code === 'interrupts-clients')) return [];
-  const { certificates = [] } = (await unlessRefused(api.call('listCredentials', { tenantId }))) ?? {};
-  const users = [...new Set(certificates.filter(({ withdrawn }) => !withdrawn).map(({ user }) => user))];
-  return users.length === 0
-    ? []
-    : [`Check the clients of these users, which have valid certificates: ${listed(users, 10)}.`];
-}
+export const clientLines = (api: Api, tenantId: string, plan: Plan): Promise<string[]> =>
+  clientsToCheck(plan, () => unlessRefused(api.call('listCredentials', { tenantId })));
 
 /**
  * Asks on a terminal. Without one, an effect that needs a confirmation needs `--yes`.
@@ -63,8 +53,7 @@ export async function confirmPlans(
   plans: readonly Plan[],
   options: ConfirmOptions,
 ): Promise<void> {
-  const isNeeded = plans.some(({ effects }) => effects.some(({ needsConfirmation }) => needsConfirmation));
-  if ((await ask(context, question, options)) === undefined && isNeeded)
+  if ((await ask(context, question, options)) === undefined && plans.some(needsConfirmation))
     throw new UsageError('Nothing was changed. To confirm, add --yes to this command.');
 }
 

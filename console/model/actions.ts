@@ -1,4 +1,4 @@
-import { type Answer, type Body, type RequestFor, requestFor } from '../../client/api/request.ts';
+import { type Answer, type Body, type Input, type RequestFor, requestFor } from '../../client/api/request.ts';
 import { disruptiveActions } from '../../client/text/disruptive.ts';
 import { operationNoun } from '../../contracts/api/wording/operations.ts';
 import type { Dialog } from '../../contracts/spec/spec-field.ts';
@@ -14,6 +14,8 @@ export type Values = Readonly<Record<string, string>>;
 export interface Plan<T = unknown> {
   readonly call: RequestFor<T>;
   readonly words: readonly string[];
+  /** For a change of the spec or the users: the request for the API's plan of it. See review.ts. */
+  readonly wish?: Input<'planTenant'>;
   /** What the answer means, if its status does not say that. */
   result?(answer: T): string;
 }
@@ -32,21 +34,17 @@ export interface Action {
   readonly needsChange?: boolean;
   /** The action is disabled while the API says that the tenant refuses this request. */
   readonly request?: TenantRequest;
-  /** A refusal that depends on the content of the request, which the API therefore does not announce. */
-  readonly refusal?: (tenant: TenantDocument) => string | undefined;
   readonly fields?: (context: Context) => readonly Field[];
-  /** A consequence of the chosen values. */
-  readonly notice?: (values: Values, tenant: TenantDocument) => string | null;
+  /** A state of the tenant that matters for this action. */
+  readonly notice?: (tenant: TenantDocument) => string | null;
   /** The result appears beside the button, so the Overview does not open. */
   readonly staysOnTab?: boolean;
   readonly plan: (tenantId: string, values: Values) => Plan;
 }
 
 /** Why the action is disabled now. */
-export const refusalFor = (
-  tenant: TenantDocument | undefined,
-  { request, refusal }: Action,
-): string | undefined => (request && refusalOf(tenant, request)) ?? (tenant && refusal?.(tenant));
+export const refusalFor = (tenant: TenantDocument | undefined, { request }: Action): string | undefined =>
+  request && refusalOf(tenant, request);
 
 const fastField: Field = {
   name: 'fast',
@@ -75,6 +73,7 @@ const change =
     const isFast = values.fast === 'true';
     return {
       call: requestFor('patchTenant', { tenantId, body: { spec, ...(isFast && { fast: true }) } }),
+      wish: { tenantId, body: { action: 'change', spec } },
       words: [command, tenantId, ...words, ...(isFast ? ['--fast'] : [])],
     };
   };
@@ -112,6 +111,7 @@ export function planCreate(tenantId: string, values: Values): Plan {
   const { spec, words } = settingsOf(createSettings, values);
   return {
     call: requestFor('putTenant', { tenantId, query: { ifAbsent: 'true' }, body: { spec } }),
+    wish: { tenantId, body: { action: 'create', spec } },
     words: ['create', tenantId, ...words, '--if-absent'],
   };
 }
@@ -241,19 +241,8 @@ export const actions: readonly Action[] = [
       'With authentication on, each client has the permissions of its user. Turning it on creates a user for each valid certificate that has none.',
     needsChange: true,
     staysOnTab: true,
-    refusal: ({ hibernated, spec }) =>
-      hibernated && spec.auth === 'off'
-        ? 'Wake the tenant before you turn authentication on, because its etcd may have users of its own.'
-        : undefined,
     fields: ({ tenant }) => fieldsOf(settingsIn('access'), tenant.spec),
-    notice: ({ auth }) =>
-      auth === 'off'
-        ? 'Every client certificate will be able to read and write all keys, and to administer the cluster.'
-        : null,
-    plan(tenantId, values) {
-      const { call, words } = change('update', 'access')(tenantId, values);
-      return { call, words: values.auth === 'off' ? [...words, '--yes'] : words };
-    },
+    plan: change('update', 'access'),
   },
   {
     id: 'revoke',

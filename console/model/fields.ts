@@ -8,7 +8,7 @@ export interface Field {
   readonly cautions?: Readonly<Record<string, { readonly mark: string; readonly text: string }>>;
   /** The current value. An unchanged field is not sent. */
   readonly value?: string;
-  /** The field is required and must match this pattern. */
+  /** For the name of a tenant, which is required and must match this pattern. */
   readonly pattern?: string;
   readonly isRequired?: boolean;
   /** What an empty field stands for. */
@@ -41,7 +41,14 @@ export const changedValues = (
   );
 
 /** Why the text that the user has typed cannot be sent. */
-export function problemOf({ isRequired, check }: Field, typed: string | undefined): string | undefined {
-  if (typed === undefined) return undefined;
-  return isRequired && typed.trim() === '' ? 'Enter a value.' : check?.(typed.trim());
+export function problemOf(
+  { isRequired, pattern, check }: Field,
+  typed: string | undefined,
+): string | undefined {
+  const text = typed?.trim();
+  if (text === undefined) return undefined;
+  if (text === '' && (isRequired || pattern)) return 'Enter a value.';
+  return pattern && !new RegExp(`^${pattern}$`).test(text)
+    ? 'Use 2 to 39 lowercase letters, digits or hyphens. Start with a letter, and do not end with a hyphen.'
+    : check?.(text);
 }

@@ -80,7 +80,10 @@ export function statusOf(tenant: TenantDocument): Status {
 
 function summaryOf(tenant: TenantDocument): string {
   if (tenant.departure) return readinessOf(tenant).message;
-  const down = isDown(tenant) ? `${readinessOf(tenant).message} ` : '';
+  const isInDoubt =
+    isDown(tenant) ||
+    nextStepsIn(tenant).some(({ code, urgency }) => code === 'unobserved' && urgency === 'now');
+  const down = isInDoubt ? `${readinessOf(tenant).message} ` : '';
   const alarms = firingAlarms(tenant).length > 0 ? `Alarms: ${alarmsText(tenant)}. ` : '';
   return `${down}${attentionReason(tenant) ?? `${alarms}${workText(tenant)}`}`.trimEnd();
 }

@@ -30,7 +30,7 @@ export const settingsIn = (dialog: Dialog): Setting[] => settings.filter((each) 
 export const settingFor = (field: FieldName): Setting => settings.find((each) => each.field === field)!;
 
 /** The setting's value in the spec, as a user would type it. */
-export function textOf({ field, part, form, none = '' }: Setting, spec: Spec): string {
+export function textOf({ field, part, form, none = '' }: Setting, spec: Partial<Spec>): string {
   const whole: unknown = spec[field];
   const value = part === undefined ? whole : (whole as Readonly<Record<string, unknown>> | undefined)?.[part];
   return value === undefined ? none : forms[form].write(value as never);

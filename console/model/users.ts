@@ -1,7 +1,6 @@
 /** The actions on etcd users. */
 
 import { requestFor } from '../../client/api/request.ts';
-import { cutOffNotices } from '../../client/text/cut-off.ts';
 import { permissionProblems } from '../../contracts/api/requests/new-values.ts';
 import { meaningOfPermissions, type Permissions } from '../../contracts/spec/users.ts';
 import type { Action, Plan, Values } from './actions.ts';
@@ -48,20 +47,34 @@ function optionsFor({ read, write }: Required<Permissions>): [Permissions, strin
   ];
 }
 
-function planUser(tenantId: string, user: string, values: Values): Plan {
-  const [permissions, options] = optionsFor(permissionsIn(values));
+function changeUser(
+  tenantId: string,
+  user: string,
+  permissions: Permissions | null,
+  verb: string,
+  options: string[] = [],
+): Plan {
+  const users = { [user]: permissions };
   return {
-    call: requestFor('changeUsers', { tenantId, body: { users: { [user]: permissions } } }),
-    words: ['user', 'set', tenantId, user, ...options],
+    call: requestFor('changeUsers', { tenantId, body: { users } }),
+    wish: { tenantId, body: { action: 'users', users } },
+    words: ['user', verb, tenantId, user, ...options],
   };
 }
 
-const permissionsNotice = (values: Values): string | null =>
-  Object.values(permissionsIn(values)).flat().length === 0
-    ? 'Without a prefix, the user can use no keys.'
-    : null;
+function planUser(tenantId: string, user: string, values: Values): Plan {
+  const [permissions, options] = optionsFor(permissionsIn(values));
+  return changeUser(tenantId, user, permissions, 'set', options);
+}
 
-const common = { request: 'update', staysOnTab: true } as const;
+const common = {
+  request: 'update',
+  staysOnTab: true,
+  notice: ({ spec }) =>
+    spec.auth === 'off'
+      ? 'Authentication is off, so every client can do everything, whatever its user.'
+      : null,
+} satisfies Partial<Action>;
 
 export const addUser: Action = {
   ...common,
@@ -73,10 +86,6 @@ export const addUser: Action = {
     { name: 'user', label: 'User', kind: 'text', isRequired: true, sentAs: 'users' },
     ...permissionFields({}),
   ],
-  notice: (values, { spec }) =>
-    Object.hasOwn(spec.users, values.user?.trim() ?? '')
-      ? 'This user exists. Its permissions will be replaced.'
-      : permissionsNotice(values),
   plan: (tenantId, values) => planUser(tenantId, values.user?.trim() ?? 'USER', values),
 };
 
@@ -86,7 +95,6 @@ export const editUser = (user: string, permissions: Permissions): Action => ({
   title: `Edit user ${user}`,
   description: 'Replaces the permissions of the user. Its certificates and its password stay valid.',
   fields: () => permissionFields(permissions),
-  notice: permissionsNotice,
   plan: (tenantId, values) => planUser(tenantId, user, values),
 });
 
@@ -96,12 +104,5 @@ export const removeUser = (user: string): Action => ({
   title: `Remove user ${user}`,
   description:
     'etcd does not end the watches that are open. To close its connections too, revoke its certificates.',
-  notice: (_values, { tenantId, spec }) => {
-    const users = Object.fromEntries(Object.entries(spec.users).filter(([name]) => name !== user));
-    return cutOffNotices(tenantId, spec, { users }).join(' ');
-  },
-  plan: (tenantId) => ({
-    call: requestFor('changeUsers', { tenantId, body: { users: { [user]: null } } }),
-    words: ['user', 'remove', tenantId, user],
-  }),
+  plan: (tenantId) => changeUser(tenantId, user, null, 'remove'),
 });

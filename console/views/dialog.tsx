@@ -1,20 +1,20 @@
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { withQuery } from '../../client/api/request.ts';
-import { cutOffNotices, usersNotice } from '../../client/text/cut-off.ts';
 import { isDisruptive } from '../../client/text/disruptive.ts';
-import { type ApiError, api } from '../client.ts';
-import { usePoll } from '../hooks.ts';
+import type { ApiError } from '../client.ts';
 import { type Action, type Plan, refusalFor, type Values } from '../model/actions.ts';
 import { commandLine } from '../model/command.ts';
 import { changedValues, type Field, problemOf } from '../model/fields.ts';
-import { problemAt } from '../model/form-errors.ts';
+import { inFormWords, problemAt, withoutOptions } from '../model/form-errors.ts';
 import { conditionText } from '../model/message.ts';
 import { resultText } from '../model/result.ts';
+import { asReviewed, type Review } from '../model/review.ts';
 import { describeSizes, soleMemberNoticeOf } from '../model/sizes.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { About } from '../model/wire.ts';
 import { useAction } from '../use-action.ts';
+import { useReview } from '../use-review.ts';
 import { Outcome } from './outcome.tsx';
 import { Code, ErrorMessage } from './parts.tsx';
 
@@ -48,10 +48,6 @@ const Input = ({ field, onInput }: { readonly field: Field; readonly onInput: (t
       required={field.isRequired || field.pattern !== undefined}
       placeholder={field.placeholder}
       pattern={field.pattern}
-      title={
-        field.pattern &&
-        '2 to 39 lowercase letters, digits or hyphens, starting with a letter and not ending with a hyphen'
-      }
       onInput={(event) => onInput(event.currentTarget.value)}
     />
   );
@@ -108,18 +104,27 @@ export function Fields({ fields, values, onChange, problems = [] }: FieldsProps)
   );
 }
 
-function CutOff({ tenantId, notices }: { readonly tenantId: string; readonly notices: readonly string[] }) {
-  const { data } = usePoll(`users ${tenantId}`, () => api.call('listCredentials', { tenantId }), {
-    minMs: 30_000,
-    maxMs: 60_000,
-  });
+/** The API's plan of the change. It stays in view above the buttons. */
+function PlanView({
+  review,
+  fields,
+}: {
+  readonly review: Review | undefined;
+  readonly fields: readonly Field[];
+}) {
+  const { changes = [], notes = [], warnings = [] } = review ?? { notes: ['Planning the change…'] };
+  const paragraphs = (texts: readonly string[]) =>
+    texts.map((text) => <p key={text}>{withoutOptions(text, fields)}</p>);
   return (
-    <div class="attention" role="alert">
-      <p>
-        <b>This change cuts off clients.</b>{' '}
-        {[...notices, ...usersNotice(data?.certificates ?? [])].join(' ')}
-      </p>
-    </div>
+    <section class="plan" aria-label="Plan" aria-live="polite">
+      {warnings.length > 0 && <div class="attention">{paragraphs(warnings)}</div>}
+      {changes.map((text) => (
+        <p key={text}>
+          <b>{text}</b>
+        </p>
+      ))}
+      {paragraphs(notes)}
+    </section>
   );
 }
 
@@ -159,7 +164,7 @@ export function ActionDialog({
   onDone,
 }: DialogProps) {
   const [given, setGiven] = useState<Values>({});
-  const [typed, setTyped] = useState('');
+  const [typed, setTyped] = useState<{ readonly text: string; readonly ifPlan?: string | undefined }>();
   const run = useAction();
   const error = run.state.is === 'refused' ? run.state.error : undefined;
   const hasAdded = fieldAfter && (error?.code === fieldAfter.code || fieldAfter.field.name in given);
@@ -172,25 +177,39 @@ export function ActionDialog({
     if (name === undefined) ref.current?.querySelector<HTMLElement>('input, select')?.focus();
   }, []);
   const values = changedValues(fields, given);
-  const planned = plan(values);
-  const { call, words } = planned;
-  const { spec: wanted } = (call.body ?? {}) as { spec?: object };
-  const cutOff = tenant && wanted ? cutOffNotices(tenant.tenantId, tenant.spec, wanted) : [];
+  const isUnchanged = needsChange === true && Object.keys(values).every((key) => key === 'fast');
+  const isFilledIn =
+    !isUnchanged &&
+    fields.every(
+      (field) => !problemOf(field, given[field.name] ?? (field.value === undefined ? '' : undefined)),
+    );
+  const wanted = plan(values);
+  const wish =
+    isFilledIn && !refusal && wanted.wish
+      ? { ...wanted.wish, query: { ...(tenant && { ifId: tenant.id }) } }
+      : undefined;
+  const { review, refusal: refused, refresh } = useReview(wish);
+  useEffect(() => error && refresh(), [error]);
+  const planned = review ? asReviewed(wanted, review) : wanted;
+  const toType = review?.needsConfirmation ? wish?.tenantId : name;
+  // A confirmation counts only for the plan that was shown.
+  const confirmation = typed && typed.ifPlan === review?.ifPlan ? typed.text : '';
   const pricing = useContext(AboutContext)?.pricing;
   const consequence = notice?.(values) ?? soleMemberNoticeOf(pricing, fields, given, tenant?.spec.size);
-  const isUnchanged = needsChange === true && Object.keys(values).every((key) => key === 'fast');
-  const isValid = fields.every((field) => problemOf(field, given[field.name]) === undefined);
-  const isComplete = isValid && !isUnchanged && (name === undefined || typed === name);
+  const isComplete =
+    isFilledIn && (review || !wanted.wish) && (toType === undefined || confirmation === toType);
   const submit = (event: Event) => {
     event.preventDefault();
     run.submit({
       title,
-      call: withQuery(call, { ifId: tenant?.id }),
+      call: withQuery(planned.call, { ifId: tenant?.id }),
       fields,
       describe: (reply) => resultText(title, planned, reply),
       onDone: () => onDone(true, values),
     });
   };
+  // The tenant and the plan may already show the effect of a pending request.
+  const isEditing = !run.isPending;
   return (
     <dialog ref={ref} aria-label={title} onClose={() => onDone(false, {})}>
       <form onSubmit={submit}>
@@ -198,34 +217,41 @@ export function ActionDialog({
         <div class="dialog-body">
           <p>{description}</p>
           <fieldset class="inputs" disabled={run.isPending}>
-            <Fields fields={fields} values={given} onChange={setGiven} problems={error?.problems} />
+            <Fields
+              fields={fields}
+              values={given}
+              onChange={setGiven}
+              problems={(refused ?? error)?.problems}
+            />
           </fieldset>
-          {/* The tenant may already show the effect of a pending request. */}
-          {consequence && !run.isPending && (
+          {consequence && isEditing && (
             <div class="attention" role="status">
               <p>{consequence}</p>
             </div>
           )}
-          {name !== undefined && (
-            <label class="field">
-              <span>
-                To confirm, type <b>{name}</b>
-              </span>
-              <input
-                // Otherwise the dialog would focus its first field.
-                autofocus
-                disabled={run.isPending}
-                value={typed}
-                autocomplete="off"
-                spellcheck={false}
-                onInput={(event) => setTyped(event.currentTarget.value)}
-              />
-            </label>
-          )}
           <p class="note">Equivalent CLI command:</p>
-          <Code text={command(words)} what="the command" />
+          <Code text={command(planned.words)} what="the command" />
         </div>
-        {tenant && cutOff.length > 0 && <CutOff tenantId={tenant.tenantId} notices={cutOff} />}
+        {wish && isEditing && !refused && <PlanView review={review} fields={fields} />}
+        {toType !== undefined && (
+          <label class="field confirmation">
+            <span>
+              To confirm, type <b>{toType}</b>
+            </span>
+            <input
+              // Otherwise the dialog would focus its first field.
+              autofocus={name !== undefined}
+              disabled={run.isPending}
+              value={confirmation}
+              autocomplete="off"
+              spellcheck={false}
+              onInput={(event) => setTyped({ text: event.currentTarget.value, ifPlan: review?.ifPlan })}
+            />
+          </label>
+        )}
+        {refused && isEditing && refused.message !== error?.message && (
+          <ErrorMessage>{inFormWords(refused, fields)}</ErrorMessage>
+        )}
         <Outcome of={run} />
         {refusal && run.state.is === 'idle' && <ErrorMessage>{refusal}</ErrorMessage>}
         <footer>
@@ -234,7 +260,7 @@ export function ActionDialog({
           </button>
           <button
             type="submit"
-            class={name === undefined && cutOff.length === 0 ? 'main' : 'main danger'}
+            class={toType === undefined && !review?.warnings.length ? 'main' : 'main danger'}
             disabled={run.isPending || Boolean(refusal) || !isComplete}
           >
             {title.startsWith('Edit') ? 'Save' : title}
@@ -261,7 +287,7 @@ export function TenantActionDialog(props: {
       fields={fields}
       needsChange={action.needsChange}
       plan={(values) => action.plan(tenant.tenantId, values)}
-      notice={(values) => action.notice?.(values, tenant) ?? null}
+      notice={() => action.notice?.(tenant) ?? null}
       tenant={tenant}
       refusal={refusalFor(tenant, action)}
       onDone={onDone}

@@ -1,5 +1,6 @@
 // What a user has to do about a tenant. `nanny get` and the console both show this list, and decide nothing themselves.
 
+import { oneLine } from '../../contracts/api/plain-text.ts';
 import { shellWord } from '../../contracts/api/shell-word.ts';
 import { type ActivityName, activities } from '../engine/activities.ts';
 import { listed } from '../features/2-records/certificates/ca.ts';
@@ -123,7 +124,7 @@ function* ofLifecycle({
     );
   if (startFailure) {
     const { summary, message, advice, stage, member } = startFailure;
-    const text = [summary, message, advice].join('\n');
+    const text = `${summary}: ${oneLine(message)}\n${advice}`;
     yield step(
       'start-failure',
       'now',
@@ -210,7 +211,7 @@ function* ofRotation(tenant: TenantState, now: Date): Generator<NextStep> {
     const text =
       'First restart every client with a new certificate and the new ca.pem. ' +
       (users.length > 0 ? `Users with a certificate from the old CA: ${listed(users)}. ` : '') +
-      `Otherwise the rotation continues by itself after ${until}.`;
+      `If you do not finish the rotation, it continues by itself after ${until}.`;
     yield step('finish-rotation', 'soon', 'Finish the CA rotation', text, {
       command: `${command} --finish`,
       condition,

@@ -69,6 +69,8 @@ export async function fakeApi(
     }
     const [, tenantId = '', subpath = ''] = /^\/v1\/tenants\/([^/]+)(?:\/(.+))?$/.exec(pathname) ?? [];
     const tenant = tenants.get(tenantId);
+    if (subpath === 'plan')
+      return { action: 'none', changes: [], kept: [], effects: [], requests: [{ spec: {}, ifPlan: 'none' }] };
     if (method !== 'GET') {
       sent.push({ method, path: pathname, body });
       if (subpath === 'restore')

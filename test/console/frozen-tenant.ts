@@ -25,7 +25,7 @@ export async function serveFrozenTenant(activity: 'serving' | 'recovering' | 'hi
     const answer = await api.send(method, url, (await text(request)) || undefined);
     // The page opens a clone, whose creation this API has dropped.
     const readsClone = method === 'GET' && url.startsWith('/v1/tenants/copy');
-    if (answer.status >= 400 && url.startsWith('/v1/tenants') && !readsClone)
+    if (answer.status >= 400 && url.startsWith('/v1/tenants') && !readsClone && !url.includes('/plan'))
       refused.push(`${method} ${url}: ${answer.body.detail}`);
     response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(answer.text);
   });
@@ -40,7 +40,6 @@ export async function serveFrozenTenant(activity: 'serving' | 'recovering' | 'hi
 
 /** Valid changes, by the label of a dialog's field. */
 const inputs: readonly (readonly [RegExp, string])[] = [
-  [/^To confirm/, 'acme'],
   [/^Name of the new tenant/, 'copy'],
   [/^User/, 'alice'],
   [/^Members/, '5'],
@@ -54,8 +53,8 @@ const inputs: readonly (readonly [RegExp, string])[] = [
   [/^Deletion protection/, 'checked'],
 ];
 
-/** Opens the button's dialog, fills it in, submits it and waits for the response. */
-export async function submitDialog(page: Page, button: Locator): Promise<void> {
+/** Opens the button's dialog, fills it in, submits it and waits for the response. False if its plan is refused. */
+export async function submitDialog(page: Page, button: Locator): Promise<boolean> {
   await button.click();
   await page.locator('dialog[open]').waitFor();
   const labels = page.locator('dialog label');
@@ -67,6 +66,12 @@ export async function submitDialog(page: Page, button: Locator): Promise<void> {
     else if (await field.locator('option').count()) await field.selectOption(value);
     else await field.fill(value);
   }
-  await page.locator('dialog [type=submit]').click();
+  const [submit, problem] = [page.locator('dialog [type=submit]:enabled'), page.locator('dialog .problem')];
+  const confirmation = page.getByLabel('To confirm');
+  await submit.or(problem).or(confirmation).first().waitFor();
+  if (await problem.count()) return page.keyboard.press('Escape').then(() => false);
+  if (await confirmation.count()) await confirmation.fill('acme');
+  await submit.click();
   await page.locator('dialog:not(:has(.problem))').waitFor({ state: 'detached' });
+  return true;
 }

@@ -12,7 +12,7 @@ export async function serveApp(app: ReturnType<typeof createApp>) {
     const { method = '', url = '' } = request;
     const [headers, body] = [request.headers as Record<string, string>, (await text(request)) || null];
     const answer = await app.request(url, { method, headers, body }, signed());
-    if (method !== 'GET') {
+    if (method !== 'GET' && !url.includes('/plan')) {
       writes.push(`${method} ${url}`);
       await answers.heldUntil;
       if (answers.areLost) return void response.destroy();

@@ -201,7 +201,7 @@ const examples: [activity: TenantDocument['activity'], expected: string, ...part
     'creating',
     'Not yet | Creation in progress | Find out why members do not start',
     creating,
-    { startFailure: { stage: 'launch' } },
+    { startFailure: { stage: 'launch', message: 'No capacity' } },
   ],
   ['migrating', 'Not yet | Migration in progress | Nothing', migrating('rehearsing')],
   ['migrating', 'Not yet | Migration is waiting | Cut over when you are ready', migrating('waiting')],

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { actionNamed } from '../../console/model/actions.ts';
 import { changedValues } from '../../console/model/fields.ts';
 import { settingSections } from '../../console/model/setting-sections.ts';
 import { addUser, editUser, removeUser } from '../../console/model/users.ts';
@@ -26,10 +25,8 @@ test('saving an unchanged user keeps every prefix, whatever its characters', () 
   expect(plan('acme', values).call.body).toEqual({ users: { app: permissions } });
 });
 
-test('the dialogs warn of an open tenant, a replaced user and a removal', () => {
-  const { notice } = actionNamed('auth');
-  expect(notice!({ auth: 'off' }, tenant)).toContain('administer the cluster');
-  expect(notice!({}, tenant)).toBeNull();
-  expect(addUser.notice!({ user: 'app', write: '/a/' }, tenant)).toContain('will be replaced');
-  expect(removeUser('app').notice!({}, tenant)).toMatch(/lose all keys: app\.$/);
+test('while authentication is off, the dialogs for users say that they restrict nothing', () => {
+  const open = { ...tenant, spec: { ...tenant.spec, auth: 'off' as const } };
+  for (const { notice } of [addUser, editUser('app', {}), removeUser('app')])
+    expect([notice!(tenant), notice!(open)]).toEqual([null, expect.stringContaining('can do everything')]);
 });

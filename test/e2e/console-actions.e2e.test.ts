@@ -184,7 +184,6 @@ test('an emptied field clears its value or is refused, and errors name the input
   await dialog.getByText('It must be a key and a value').waitFor();
   expect(await button('Save').isDisabled()).toBe(true);
   await labels.fill('team=a<b');
-  await button('Save').click();
   expect(await dialog.getByRole('alert').textContent()).toMatch(/^The label "team" may have letters/);
   await labels.fill('team=a');
   await button('Save').click();
@@ -211,7 +210,84 @@ test('an emptied field clears its value or is refused, and errors name the input
   const message = await dialog.getByRole('alert').textContent();
   expect(message).toContain('"Disk per member (GiB)" must');
   expect(message).not.toMatch(/spec\.|storageGiB|quotaMiB/);
-  expect(api.writes.length).toBe(sent + 1);
+  expect(api.writes.length).toBe(sent);
+});
+
+test('a change needs a confirmation when its plan says so, and again if the plan changes', {
+  timeout,
+}, async () => {
+  const { api, page, dialog, button, notice, spec } = await openLive('#/acme/settings');
+  const setUser = async (write: string[]) =>
+    api.ended(await api.ask('PATCH', '/users', { users: { app: { write } } }));
+  await api.ended(await api.ask('PATCH', '', { spec: { auth: 'on' } }));
+  await setUser(['/a/', '/b/']);
+  await page.reload();
+  const [prefixes, confirmation] = [
+    dialog.getByLabel('Prefixes to read and write'),
+    dialog.getByLabel('To confirm'),
+  ];
+  await button('Edit user app').click();
+  await prefixes.fill('/');
+  await dialog.getByText('These users gain access to keys: app.').waitFor();
+  expect([await confirmation.count(), await button('Save').isEnabled()]).toEqual([0, true]);
+  await prefixes.fill('/a/');
+  await dialog.getByText('These users lose access to keys: app.').waitFor();
+  expect([await dialogOverflow(page), await button('Save').isEnabled()]).toEqual([[], false]);
+  await confirmation.fill('acme');
+  // Somebody else changes the user just before the request arrives.
+  await page.route(/\/users/, (route) => setUser(['/a/', '/c/']).then(() => route.continue()), { times: 1 });
+  await button('Save').click();
+  await dialog.getByText('has changed since the plan was made').waitFor();
+  await dialog.getByText('"/c/"').waitFor();
+  expect([await confirmation.inputValue(), (await spec()).users.app.write]).toEqual(['', ['/a/', '/c/']]);
+  await confirmation.fill('acme');
+  await button('Save').click();
+  await notice('Edit user app: ');
+  expect((await spec()).users.app.write).toEqual(['/a/']);
+});
+
+test('after a refusal, the focus is on the input to correct', { timeout }, async () => {
+  const { page, button } = await openCertificates();
+  await page.getByLabel('User', { exact: true }).fill('a'.repeat(65));
+  await button('Issue').click();
+  await page.getByText('must have at most 64 characters').waitFor();
+  await page.getByLabel('User', { exact: true }).and(page.locator(':focus')).waitFor();
+});
+
+test('after a restore in place, an earlier second can still be restored', { timeout }, async () => {
+  const { api, page, button } = await openLive('#/acme');
+  await api.world.settle(60);
+  const then = Math.floor(api.world.clock.now().getTime() / 1_000) * 1_000;
+  await api.world.settle(60);
+  await api.ended(await api.ask('POST', '/backups'));
+  await api.ended(await api.ask('POST', '/restore', { to: 'newest' }));
+  await api.ended(await api.ask('POST', '/backups'));
+  await page.clock.setFixedTime(api.world.clock.now());
+  await goTo(page, '#/acme/backups');
+  await page.getByText('are in the backups of an earlier cluster').waitFor();
+  const pick = (at: number) =>
+    page
+      .getByLabel('Restore time', { exact: true })
+      .fill(
+        new Date(at - new Date(at).getTimezoneOffset() * 60_000)
+          .toISOString()
+          .slice(0, 19)
+          .replace(/:00$/, ''),
+      );
+  await pick(then - 86_400_000);
+  await page
+    .getByRole('region', { name: /^Restore to / })
+    .getByRole('alert')
+    .waitFor();
+  expect(await button('Restore in place').isDisabled()).toBe(true);
+  await pick(then);
+  await page.getByText('with all writes before').waitFor();
+  expect(await page.getByRole('region', { name: /^Restore to / }).textContent()).not.toMatch(
+    /outside|no backup/,
+  );
+  expect(await button('Restore in place').isEnabled()).toBe(true);
+  await page.getByLabel('Revision', { exact: true }).fill('revision 9');
+  await page.getByRole('region', { name: 'Restore to revision 9' }).getByText('Revision 9,').waitFor();
 });
 
 test('a deleted tenant says so, is found on the start page, and is restored', { timeout }, async () => {

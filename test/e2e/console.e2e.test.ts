@@ -466,8 +466,8 @@ test.each([
       const show = () => goTo(page, `#/acme/${tab}`).then(() => page.locator(loaded).first().waitFor());
       await show();
       for (const button of await page.locator(selector).all()) {
-        if (await button.isDisabled()) disabled.add(await button.textContent());
-        else await submitDialog(page, button);
+        if ((await button.isDisabled()) || !(await submitDialog(page, button)))
+          disabled.add(await button.textContent());
         expect(api.refused).toEqual([]);
         await show();
       }

@@ -100,14 +100,15 @@ function create(tenantId: string) {
     printed += text;
   });
   return {
-    /** Both this command and `nanny get` show the lines. */
+    /** Both this command and `nanny get` show the lines, the latter as a next step. */
     async shows(lines: RegExp): Promise<void> {
       const isPrinted = () => {
         expect(printed).toMatch(lines);
         return true;
       };
       await until('the cause to be printed', isPrinted, aMinute);
-      expect((await cloud.cli('get', tenantId)).stdout).toMatch(lines);
+      const asStep = lines.source.replace('Problem', 'members do not start\\n').replace('What to do', '');
+      expect((await cloud.cli('get', tenantId)).stdout).toMatch(new RegExp(asStep));
     },
     async succeeds(): Promise<void> {
       expect(await exited).toEqual([0, null]);

@@ -71,6 +71,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'connect-json': { features: ['connection', 'cli'] },
   console: { features: ['console'], alone: true },
   'console-actions': { features: ['console'] },
+  'console-clients': { features: ['console', 'certificates', 'connection', 'users'] },
   'console-snapshots': { features: ['console', 'backup'] },
   'console-data': { features: ['console', 'insights'] },
   'container-runtime': {

@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { type RequestName, requestRules } from '../../../lambdas/api-kit/refusals.ts';
 import type { TenantDocument } from '../../../lambdas/api-kit/tenant-document.ts';
+import { clientsAuthority } from '../../../lambdas/features/2-records/certificates/ca.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { all, operation, record, since } from '../engine/activity-examples.ts';
@@ -62,9 +63,13 @@ function completed(example: TenantRecord, activity: string): TenantRecord {
   const { id, cell, pki, backups, members } = healthy;
   const hasVoter = !['creating', 'migrating', 'publishing', 'hibernated', 'failed'].includes(activity);
   const voter = { ...Object.values(members)[0]!, name: 'mabcdefgh' };
+  // The same CA stands in for the next one, so that no certificate is left behind.
+  const authority = clientsAuthority(pki!);
+  const { rollover: given } = example.pki ?? {};
+  const rollover = given && { authority, next: world.pki.fingerprint(authority.certificate), ...given };
   return {
     ...{ backups, ...example, id, cell },
-    ...(activity !== 'migrating' && { pki: { ...pki!, ...example.pki } }),
+    ...(activity !== 'migrating' && { pki: { ...pki!, ...example.pki, ...(rollover && { rollover }) } }),
     members: { ...record('available').members, ...example.members, ...(hasVoter && { [voter.name]: voter }) },
   };
 }
@@ -77,6 +82,11 @@ const further: [name: string, situation: string, ...parts: object[]][] = [
   ['serving', 'deletion protection', { spec: { ...record('available').spec, deletionProtection: true } }],
   ['serving', 'no snapshot', { backups: {} }],
   ['serving', 'a rotation that waits for its window', deferred('rotate-ca'), rotation({ phase: 'wanted' })],
+  [
+    'serving',
+    'a rotation that waits for clients',
+    rotation({ phase: 'grace', until: '2099-01-01T00:00:00.000Z' }),
+  ],
   [
     'changing',
     'an immediate rotation',
@@ -127,7 +137,11 @@ test.each(cases)(
     }
     for (const request of Object.keys(requests) as RequestName[])
       for (const sent of requests[request])
-        await compare(sent, document.requests[request], request === 'delete' || request === 'rotateCa');
+        await compare(
+          sent,
+          document.requests[request],
+          ['delete', 'rotateCa', 'finishRotation'].includes(request),
+        );
     for (const [id, predicted] of Object.entries(document.cancellations))
       await compare(['POST', `/operations/${id}/cancel`], predicted);
   },

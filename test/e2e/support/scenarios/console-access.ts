@@ -17,12 +17,13 @@ export async function manageUser(page: Page, cloud: TestCloud): Promise<void> {
   await permissions.waitFor();
   await until('etcd to have the user', async () => (await users()).isApplied);
   await page.getByRole('button', { name: 'Remove user billing' }).click();
+  await dialog.getByLabel('To confirm').fill('acme');
   await dialog.getByRole('button', { name: 'Remove user billing' }).click();
   await permissions.waitFor({ state: 'detached' });
   expect((await users()).users).toEqual([]);
   await page.getByRole('button', { name: 'Edit authentication' }).click();
   await dialog.getByRole('combobox').selectOption('off');
-  await dialog.getByText('administer the cluster').waitFor();
+  await dialog.getByText('every client can read all keys').waitFor();
   await dialog.getByRole('button', { name: 'Cancel' }).click();
   await goTo(page, '#/acme');
 }

@@ -35,7 +35,7 @@ describe('the expiry of a client certificate', () => {
     expect((await world.run(['get', 'acme'])).out).toContain(renew);
     expect(await checked()).toMatchObject({ level: 'warning', remedy: expect.stringContaining(renew) });
     expect((await tenant()).nextSteps).toContainEqual(
-      expect.objectContaining({ urgency: 'soon', command: renew }),
+      expect.objectContaining({ urgency: 'soon', command: expect.stringContaining(renew) }),
     );
   });
 
