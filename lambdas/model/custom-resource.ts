@@ -29,7 +29,7 @@ export type CustomResourceEvent = z.infer<typeof customResourceEventSchema>;
 export interface CustomResourceAnswer {
   readonly status: 'SUCCESS' | 'FAILED';
   readonly physicalId: string;
-  /** Why it failed; the first thing that people see in the stack's events. */
+  /** Why it failed, or the effects of a change; the first thing that people see in the stack's events. */
   readonly reason?: string;
   /** The attributes for `Fn::GetAtt`. Never put a secret here: every caller that may describe the stack can see it. */
   readonly data?: Readonly<Record<string, string>>;

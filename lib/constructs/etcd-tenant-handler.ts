@@ -144,7 +144,8 @@ export class EtcdTenantHandler extends Construct {
       );
     this.#tenants.add(tenantName);
     const routes = [
-      ...['GET', 'PUT', 'PATCH', 'DELETE'].map((method) => [method, '']),
+      ...['GET', 'PUT', 'DELETE'].map((method) => [method, '']),
+      ['POST', '/plan'],
       ['PATCH', '/stack-resources'],
       ['GET', '/operations'],
       ['GET', '/connection'],

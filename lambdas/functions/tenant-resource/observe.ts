@@ -18,15 +18,17 @@ const tenantSchema = z
     stackResources: z.array(z.object(stackResourceSchema.shape)),
     departure: z.object(departureSchema.shape).nullish(),
     operation: z
-      .object({ operationId: z.string(), kind: z.string(), state: z.string(), message: z.string() })
+      .object({
+        operationId: z.string(),
+        kind: z.string(),
+        state: z.string(),
+        message: z.string(),
+        startsAt: z.string().optional(),
+      })
       .nullable(),
     aside: z.array(z.object({ operationId: z.string() })),
     remediation: z.object({ message: z.string() }).nullable(),
-    spec: accessSchema.extend({
-      maintenanceWindow: z
-        .object({ days: z.array(z.string()), start: z.string(), minutes: z.number() })
-        .optional(),
-    }),
+    spec: accessSchema,
   });
 
 const operationsSchema = z.object({

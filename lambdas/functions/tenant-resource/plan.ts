@@ -4,8 +4,6 @@ import {
   type TenantAddress,
 } from '../../../contracts/api/migration/departure.ts';
 import type { TenantDocument } from '../../api-kit/tenant-document.ts';
-import { heedsWindow } from '../../features/1-cluster/operations/deferred.ts';
-import { windowOpens } from '../../features/1-cluster/operations/window.ts';
 import { roleOf } from '../../model/record/stack-resource.ts';
 
 /** The tenant as the template describes it. */
@@ -36,8 +34,8 @@ export interface Progress {
   readonly operationId?: string;
   /** The API's last response: nothing to change, operation started, try later, or deletion protection is on. */
   readonly answer?: 'agreed' | 'accepted' | 'busy' | 'protected';
-  /** The version must be sent separately, after all other fields. */
-  readonly split?: boolean;
+  /** The effects of the changes that the API has accepted, each with its code. */
+  readonly effects?: readonly string[];
   /** The id of the tenant that the request applies to, in case its name is reused. */
   readonly id?: string;
 }
@@ -185,28 +183,24 @@ function planSpec(
 ): Move {
   const { tenant } = seen;
   const operation = awaitedOperation(tenant, progress);
-  if (operation === null) {
-    if (progress.answer === 'agreed') return { do: 'finish' };
-    if (progress.answer === 'accepted' && seen.tracked?.state === 'failed') {
-      const { kind, message } = seen.tracked;
-      return { do: 'fail', reason: `The ${kind} of tenant "${tenantId}" failed: ${message}` };
-    }
-    if (now.getTime() < deadline) return { do: 'put' };
-    return wait(tenant.remediation?.message ?? 'its spec is not yet what the template says');
+  const { answer } = progress;
+  const isLater = Date.parse(operation?.startsAt ?? '') >= deadline && answer !== 'busy';
+  if (operation !== null && !isLater)
+    return answer === undefined
+      ? { do: 'put' }
+      : wait(`its ${operation.kind} is in progress: ${operation.message}`);
+  if (answer === 'agreed') {
+    const note =
+      operation && `its ${operation.kind} waits for the maintenance window at ${operation.startsAt}`;
+    return { do: 'finish', ...(note && { note }) };
   }
-  if (progress.answer === undefined) return { do: 'put' };
-  const opens = mayWait(tenant, operation) && windowOpens(tenant.spec.maintenanceWindow, now);
-  if (opens && opens.getTime() >= deadline && progress.answer !== 'busy')
-    return {
-      do: 'finish',
-      note: `its ${operation.kind} waits for the maintenance window at ${opens.toISOString()}`,
-    };
-  return wait(`its ${operation.kind} is in progress: ${operation.message}`);
+  if (answer === 'accepted' && seen.tracked?.state === 'failed') {
+    const { kind, message } = seen.tracked;
+    return { do: 'fail', reason: `The ${kind} of tenant "${tenantId}" failed: ${message}` };
+  }
+  if (now.getTime() < deadline) return { do: 'put' };
+  return wait(tenant.remediation?.message ?? 'its spec is not yet what the template says');
 }
-
-/** Whether the operation is deferred until the maintenance window. */
-const mayWait = ({ aside }: NonNullable<Observed['tenant']>, { kind, operationId }: OperationRef): boolean =>
-  heedsWindow.includes(kind) && aside.some((waiting) => waiting.operationId === operationId);
 
 function planDelete(
   tenantId: string,

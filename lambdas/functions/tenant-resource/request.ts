@@ -35,7 +35,7 @@ export const tenantEventSchema = z.object({
     created: z.boolean().optional(),
     operationId: z.string().optional(),
     answer: z.enum(['agreed', 'accepted', 'busy', 'protected']).optional(),
-    split: z.boolean().optional(),
+    effects: z.array(z.string()).optional(),
     id: z.string().optional(),
   }),
 });

@@ -112,7 +112,7 @@ async function advance(
       case 'put': {
         const held = await storedIn(deps.vault, credentials.SecretArn);
         const spec = withOwnUser(ask.wanted.spec, tenant?.spec, credentials, held);
-        return { progress: await put({ ...ask, wanted: { ...ask.wanted, spec } }, progress, deps.api) };
+        return { progress: await put({ ...ask, wanted: { ...ask.wanted, spec } }, progress, deps) };
       }
       case 'delete':
         return { progress: await remove(ask, progress, deps.api) };
@@ -169,7 +169,11 @@ async function finish(
   if (written) deps.log.info('secret written', { tenantId, what: written });
   // Last, because the rollback of a failed adoption does not reach the tenant.
   await claim(event, ask, tenant!, progress, deps);
-  return succeedWith(tenantId, where, credentials);
+  const { kind, answer } = succeedWith(tenantId, where, credentials);
+  return {
+    kind,
+    answer: progress.effects?.length ? { ...answer, reason: progress.effects.join(' ') } : answer,
+  };
 }
 
 /**

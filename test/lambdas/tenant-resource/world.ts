@@ -4,11 +4,13 @@ import { createPki } from '../../../lambdas/adapters/pki/x509-pki.ts';
 import { ApiRefusal } from '../../../lambdas/adapters/tenant-api-client.ts';
 import { handle } from '../../../lambdas/functions/tenant-resource/handle.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
-import { createWorld, signed } from '../api/world.ts';
+import { createWorld, signed, type World } from '../api/world.ts';
 
 export const roleName = 'app-acme-role';
 const roleArn = `arn:aws:sts::111122223333:assumed-role/${roleName}/app-function`;
 export const secretArn = 'arn:aws:secretsmanager:us-east-1:111122223333:secret:credentials-AbCdEf';
+
+export const versions = { default: '3.6.18', offered: ['3.5.37', '3.6.16', '3.6.18', '3.7.5'] };
 
 export interface CfnAnswer {
   readonly Status: 'SUCCESS' | 'FAILED';
@@ -18,10 +20,8 @@ export interface CfnAnswer {
 }
 
 /** The function over the real API on fakes. `meanwhile` simulates the control plane's work while it waits. */
-export function createResourceWorld(options: { remainingMs?: () => number } = {}) {
-  const world = createWorld({
-    versions: { default: '3.6.18', offered: ['3.5.37', '3.6.16', '3.6.18', '3.7.5'] },
-  });
+export function createResourceWorld(options: { remainingMs?: () => number; over?: World } = {}) {
+  const world = options.over ?? createWorld({ versions });
   const secrets = new Map<string, string>();
   const lines: string[] = [];
   const continued: unknown[] = [];

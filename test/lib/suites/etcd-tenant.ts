@@ -114,10 +114,10 @@ describe('EtcdTenant', () => {
       'GET/v1/tenants/acme/credentials',
       'GET/v1/tenants/acme/operations',
       'GET/v1/tenants/acme/users',
-      'PATCH/v1/tenants/acme',
       'PATCH/v1/tenants/acme/stack-resources',
       'PATCH/v1/tenants/acme/users',
       'POST/v1/tenants/acme/credentials',
+      'POST/v1/tenants/acme/plan',
       'PUT/v1/tenants/acme',
     ]);
     expect(statements.filter(({ Resource }: Json) => JSON.stringify(Resource).includes('*'))).toEqual([]);

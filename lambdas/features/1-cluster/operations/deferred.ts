@@ -19,7 +19,7 @@ export type Deferred = NonNullable<TenantRecord['deferred']>[number];
 /** Operations that the backup function runs concurrently with everything else. */
 const changesNothing: readonly OperationKind[] = ['backup', 'drill'];
 /** Operations that wait for the maintenance window, if the tenant has one. */
-export const heedsWindow: readonly OperationKind[] = ['resize', 'patch', 'rotate-ca'];
+const heedsWindow: readonly OperationKind[] = ['resize', 'patch', 'rotate-ca'];
 
 /** Work towards the spec, which can continue on any cluster of the tenant. */
 export const resumable: readonly OperationKind[] = [
