@@ -5,7 +5,7 @@ import { defaultOf, type FieldName, fieldsOfSpec, specFields } from '../../contr
 import { code, fillPage, table, withoutLinks } from './markdown.ts';
 import { choicesOf, type JsonSchema, sentSchemas, variantsOf } from './spec-schemas.ts';
 
-/** Part of `Field` in terraform/internal/spec/fields.go. */
+/** The type of `Field` in terraform/internal/spec/fields.go, and the limits for the reference. */
 interface Shape {
   readonly type: 'string' | 'integer' | 'boolean' | 'set' | 'map' | 'object' | 'objects';
   readonly enum?: readonly unknown[] | undefined;
@@ -65,7 +65,11 @@ function fields() {
   }));
 }
 
-export const terraformFields = (): string => `${JSON.stringify(fields(), undefined, 2)}\n`;
+/** The provider leaves the check of values to the API. */
+const withoutLimits = (key: string, value: unknown) =>
+  ['enum', 'minimum', 'maximum'].includes(key) ? undefined : value;
+
+export const terraformFields = (): string => `${JSON.stringify(fields(), withoutLimits, 2)}\n`;
 
 function valuesText({ type, enum: choices, minimum, maximum, parts }: Shape): string {
   if (parts)

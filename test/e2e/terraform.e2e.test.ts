@@ -87,10 +87,10 @@ describe('the life of a tenant', () => {
   test('a bad spec fails with the argument, its line and the allowed values, and creates nothing', async () => {
     tofu.write(tenant('acme', 'members = 2\n  backup = { drill_hours = 0 }'));
     const planned = await tofu.fails('plan');
-    expect(planned).toMatch(/members = 2 members: must be one of 1, 3, 5, not 2/);
-    expect(planned).toContain('backup.drill_hours: must be from 1 to 168, not 0');
+    expect(planned).toMatch(/members = 2 members: must be 1, 3 or 5/);
+    expect(planned).toContain('backup.drill_hours: must be at least 1');
     tofu.write(tenant('acme', 'storage_gib = 5\n  quota_mib = 8192'));
-    expect(await tofu.fails('apply', '-auto-approve')).toMatch(
+    expect(await tofu.fails('plan')).toMatch(
       /storage_gib = 5 storage_gib: is too small for a quota of 8192 MiB.* or lower quota_mib/,
     );
     expect(await exists('acme')).toBe(false);

@@ -70,6 +70,18 @@ func HasCode(err error, codes ...string) bool {
 	return errors.As(err, &refusal) && slices.Contains(codes, refusal.Code)
 }
 
+// IsBusy reports whether the request may succeed once the tenant's operation or repair has ended.
+func IsBusy(err error) bool {
+	return HasCode(err, "operation-under-way", "still-creating", "recovering", "members-unhealthy")
+}
+
+// IsVerdict reports whether the API has judged the request itself, as opposed to its caller or its transport.
+func IsVerdict(err error) bool {
+	var refusal *Error
+	return errors.As(err, &refusal) && refusal.Code != "" && refusal.Status < 500 &&
+		!HasCode(err, "unauthenticated", "not-allowed", "throttled")
+}
+
 // IsGone reports whether the tenant does not exist, or its name now belongs to another tenant.
 func IsGone(err error) bool { return HasCode(err, "not-found", "other-tenant") }
 
@@ -140,16 +152,27 @@ func (c *Client) send(request *http.Request, result any) (int, error) {
 		if err := json.Unmarshal(text, result); err != nil {
 			return status, fmt.Errorf("The response from %s is not from an etcd-nanny API. Check the provider's url: %w", c.URL, err)
 		}
-		return status, nil
+		return status, c.requireRelease(response)
 	}
 	refusal := &Error{}
 	if json.Unmarshal(text, refusal) != nil || refusal.Code == "" || refusal.Detail == "" {
 		refusal = &Error{Detail: fmt.Sprintf("%s %s%s returned HTTP %d: %.300s%s",
 			request.Method, request.URL.Host, request.URL.Path, status, strings.TrimSpace(string(text)), gatewayHints[status])}
+	} else if err := c.requireRelease(response); err != nil {
+		return status, err
 	}
 	seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
 	refusal.Status, refusal.retryAfter = status, time.Duration(seconds)*time.Second
 	return status, refusal
+}
+
+// requireRelease checks a response of the API itself. Release 0.9 added both the header and plans.
+func (c *Client) requireRelease(response *http.Response) error {
+	if response.Header.Get("X-Nanny-Release") != "" {
+		return nil
+	}
+	return fmt.Errorf("The deployment at %s runs release 0.8 or earlier, and this provider needs 0.9 or later. "+
+		"Upgrade the deployment, or build the provider from the release that it runs.", c.URL)
 }
 
 // networkHint explains why the URL of a private API may not answer.
@@ -206,7 +229,7 @@ func (c *Client) Poll(ctx context.Context, check func() (string, error)) error {
 func (c *Client) WhenIdle(ctx context.Context, request func() error) error {
 	return c.Poll(ctx, func() (string, error) {
 		err := request()
-		if HasCode(err, "operation-under-way", "still-creating", "recovering", "members-unhealthy") {
+		if IsBusy(err) {
 			return err.Error(), nil
 		}
 		return "", err

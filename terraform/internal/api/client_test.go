@@ -24,6 +24,7 @@ func serve(t *testing.T, replies ...reply) (*Client, chan *http.Request) {
 		if next.status == 0 {
 			panic(http.ErrAbortHandler)
 		}
+		w.Header().Set("X-Nanny-Release", "0.9")
 		w.WriteHeader(next.status)
 		fmt.Fprint(w, next.body)
 	}))
@@ -47,7 +48,7 @@ var acme = Ref{"acme", "ID"}
 
 func TestTransientFailuresAreRetriedWithOneIdempotencyKey(t *testing.T) {
 	client, requests := serve(t, reply{0, ""}, reply{429, ""}, reply{503, "<html>"}, reply{202, "{}"})
-	change, err := client.Put(t.Context(), acme, nil)
+	change, err := client.Send(t.Context(), acme, Request{}, false)
 	if err != nil || !change.Accepted || len(requests) != 4 {
 		t.Fatalf("got %v, %v after %d requests", change, err, len(requests))
 	}
@@ -119,25 +120,18 @@ func TestUnusableURLsAreRefused(t *testing.T) {
 	}
 }
 
-func TestAWindowExtendsPastMidnight(t *testing.T) {
-	tenant := Tenant{Spec: map[string]any{"maintenanceWindow": map[string]any{"days": []any{"sat"}, "start": "23:00", "minutes": 120.0}}}
-	saturday := time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC)
-	for hours, want := range map[time.Duration]bool{22: false, 23: true, 24: true, 25: false, 47: false} {
-		if got := tenant.windowIsOpen(saturday.Add(hours * time.Hour)); got != want {
-			t.Errorf("%d hours after Saturday began: got %v", hours, got)
-		}
-	}
-}
-
-func TestOnlyAnAdjustedFieldIsSetWithPatch(t *testing.T) {
-	tenant := Tenant{Name: "acme", Adjustments: map[string]Adjustment{"quotaMiB": {2048.0, 4096.0}}}
-	for field, want := range map[string]string{"quotaMiB": http.MethodPatch, "storageGiB": http.MethodPut} {
-		client, requests := serve(t, reply{202, "{}"})
-		if _, err := client.Set(t.Context(), tenant, map[string]any{field: 100}); err != nil {
-			t.Fatal(err)
-		}
-		if got := (<-requests).Method; got != want {
-			t.Errorf("%s: got %s, want %s", field, got, want)
+func TestADeploymentWithoutPlansIsTooOld(t *testing.T) {
+	for status, body := range map[int]string{200: "{}", 404: `{"code":"not-found","detail":"No such tenant."}`} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+			fmt.Fprint(w, body)
+		}))
+		defer server.Close()
+		client, _ := Connect(t.Context(), Settings{URL: server.URL, Token: "secret"}, "test")
+		_, err := client.Tenant(t.Context(), acme)
+		expectError(t, err, "this provider needs 0.9 or later")
+		if IsGone(err) {
+			t.Errorf("the tenant counts as gone after status %d", status)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Ref names a tenant. With an ID, the API refuses the request if the name belongs to another tenant.
@@ -29,11 +28,8 @@ type Operation struct {
 	Kind    string `json:"kind"`
 	State   string `json:"state"`
 	Message string `json:"message"`
-}
-
-type Adjustment struct {
-	Requested any `json:"requested"`
-	Value     any `json:"value"`
+	// StartsAt is set in Tenant.Deferred while the operation waits for the maintenance window.
+	StartsAt string `json:"startsAt"`
 }
 
 type Tenant struct {
@@ -48,8 +44,6 @@ type Tenant struct {
 	Spec      map[string]any `json:"spec"`
 	Operation *Operation     `json:"operation"`
 	Deferred  []Operation    `json:"aside"`
-	// The control plane's own changes of the spec, by the name of the field in the API.
-	Adjustments map[string]Adjustment `json:"adjustments"`
 	// Its message is empty unless the tenant runs or names a deprecated etcd version.
 	Deprecation struct {
 		Message string `json:"message"`
@@ -65,7 +59,36 @@ func (t Tenant) Ref() Ref { return Ref{t.Name, t.ID} }
 type Change struct {
 	Tenant    Tenant    `json:"tenant"`
 	Operation Operation `json:"operation"`
+	Effects   []Effect  `json:"effects"`
 	Accepted  bool      `json:"-"`
+}
+
+type Effect struct{ Code, Message string }
+
+// Wish is a spec to plan. Its action is create, declare or change.
+type Wish struct {
+	Action     string         `json:"action"`
+	Spec       map[string]any `json:"spec"`
+	KeepHigher bool           `json:"keepHigher,omitempty"`
+	WhenIdle   bool           `json:"whenIdle,omitempty"`
+}
+
+// Plan says what a wish would do (docs/reference/api.md#plans).
+type Plan struct {
+	Changes, Kept []Field
+	Effects       []Effect
+	Requests      []Request
+	// IsExact means that the requests need PATCH, because PUT would keep the values that the control plane has chosen.
+	IsExact bool `json:"-"`
+}
+
+type Field struct {
+	Name string `json:"field"`
+}
+
+type Request struct {
+	Spec   map[string]any
+	IfPlan string
 }
 
 type Connection struct {
@@ -93,24 +116,23 @@ func (c *Client) Create(ctx context.Context, name string, spec map[string]any) (
 	return change, err
 }
 
-// Put changes the given fields. Unlike PATCH, it never replaces members only for a newer image.
-func (c *Client) Put(ctx context.Context, ref Ref, spec map[string]any) (Change, error) {
-	return c.sendSpec(ctx, http.MethodPut, ref, spec)
+// Plan changes nothing. Its error is the one that the requests would get.
+func (c *Client) Plan(ctx context.Context, ref Ref, wish Wish) (plan Plan, err error) {
+	_, err = c.call(ctx, http.MethodPost, ref.path("/plan", nil), wish, &plan)
+	plan.IsExact = wish.Action == "change"
+	return plan, err
 }
 
-// Set changes the given fields to exactly these values. That needs PATCH if the control plane has changed one of them,
-// because PUT would keep the control plane's value.
-func (c *Client) Set(ctx context.Context, tenant Tenant, spec map[string]any) (Change, error) {
-	for field := range spec {
-		if _, isAdjusted := tenant.Adjustments[field]; isAdjusted {
-			return c.sendSpec(ctx, http.MethodPatch, tenant.Ref(), spec)
-		}
+// Send changes the fields of the request. It fails with the code plan-changed if the request's plan no longer holds.
+func (c *Client) Send(ctx context.Context, ref Ref, request Request, isExact bool) (change Change, err error) {
+	method, query := http.MethodPut, url.Values{}
+	if isExact {
+		method = http.MethodPatch
 	}
-	return c.Put(ctx, tenant.Ref(), spec)
-}
-
-func (c *Client) sendSpec(ctx context.Context, method string, ref Ref, spec map[string]any) (change Change, err error) {
-	status, err := c.call(ctx, method, ref.path("", nil), map[string]any{"spec": spec}, &change)
+	if request.IfPlan != "" {
+		query.Set("ifPlan", request.IfPlan)
+	}
+	status, err := c.call(ctx, method, ref.path("", query), map[string]any{"spec": request.Spec}, &change)
 	change.Accepted = status == http.StatusAccepted
 	return change, err
 }
@@ -159,29 +181,11 @@ func (c *Client) Await(ctx context.Context, change Change) (tenant Tenant, defer
 		if operation.State == "succeeded" && (tenant.Operation == nil || tenant.Operation.ID != id) {
 			return "", nil
 		}
-		isDeferred := slices.ContainsFunc(tenant.Deferred, func(other Operation) bool { return other.ID == id })
-		if deferred = isDeferred && operation.Kind != "scale" && operation.Kind != "withdraw" && !tenant.windowIsOpen(time.Now()); deferred {
+		deferred = slices.ContainsFunc(tenant.Deferred, func(other Operation) bool { return other.ID == id && other.StartsAt != "" })
+		if deferred {
 			return "", nil
 		}
 		return operation.Kind + ": " + operation.Message, nil
 	})
 	return tenant, deferred, err
-}
-
-// windowIsOpen follows lambdas/features/1-cluster/operations/window.ts: times are UTC, and a window belongs to the day on which it starts.
-func (t Tenant) windowIsOpen(now time.Time) bool {
-	window, _ := t.Spec["maintenanceWindow"].(map[string]any)
-	if window == nil {
-		return true
-	}
-	days, _ := window["days"].([]any)
-	minutes, _ := window["minutes"].(float64)
-	for _, day := range []time.Time{now.UTC(), now.UTC().AddDate(0, 0, -1)} {
-		start, _ := time.Parse("2006-01-02 15:04", fmt.Sprint(day.Format("2006-01-02 "), window["start"]))
-		open := now.Sub(start)
-		if slices.Contains(days, any(strings.ToLower(day.Format("Mon")))) && open >= 0 && open.Minutes() < minutes {
-			return true
-		}
-	}
-	return false
 }

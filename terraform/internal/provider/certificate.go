@@ -11,6 +11,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -53,7 +54,7 @@ func keyOfRequest(value any) string {
 	if match == nil {
 		return ""
 	}
-	der, _ := base64.StdEncoding.DecodeString(spec.WithoutSpace(match[1]))
+	der, _ := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(match[1]), ""))
 	request, err := x509.ParseCertificateRequest(der)
 	if err != nil {
 		return ""

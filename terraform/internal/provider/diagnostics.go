@@ -16,13 +16,15 @@ import (
 	"etcd-nanny/terraform/internal/spec"
 )
 
-var requestAttributes = map[string]string{"user": "user", "csr": "csr_pem", "ttlSeconds": "validity"}
+var requestAttributes = map[string]string{"tenantId": "name", "user": "user", "csr": "csr_pem", "ttlSeconds": "validity"}
 
 // report adds the error, if there is one. Invalid fields are reported at their attributes.
 func report(diags *diag.Diagnostics, summary string, err error) {
 	var refusal *api.Error
 	if !errors.As(err, &refusal) || len(refusal.Problems) == 0 {
-		if err != nil {
+		if api.HasCode(err, "version-refused") {
+			diags.AddAttributeError(path.Root("version"), summary, err.Error())
+		} else if err != nil {
 			diags.AddError(summary, err.Error())
 		}
 		return
@@ -34,18 +36,14 @@ func report(diags *diag.Diagnostics, summary string, err error) {
 		}
 		if len(names) == 0 {
 			diags.AddError(summary, problem.Field+": "+problem.Message)
-		} else {
-			reportProblem(diags, summary, spec.Problem{Path: names, Message: withAttributeNames(problem.Message)})
+			continue
 		}
+		at := path.Empty()
+		for _, name := range names {
+			at = at.AtName(name)
+		}
+		diags.AddAttributeError(at, summary, strings.Join(names, ".")+": "+withAttributeNames(problem.Message))
 	}
-}
-
-func reportProblem(diags *diag.Diagnostics, summary string, problem spec.Problem) {
-	at := path.Empty()
-	for _, name := range problem.Path {
-		at = at.AtName(name)
-	}
-	diags.AddAttributeError(at, summary, strings.Join(problem.Path, ".")+": "+problem.Message)
 }
 
 func withAttributeNames(message string) string {

@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
-	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 
@@ -22,7 +22,6 @@ type tenantResource struct{ provider *nannyProvider }
 var _ interface {
 	resource.ResourceWithModifyPlan
 	resource.ResourceWithImportState
-	resource.ResourceWithValidateConfig
 } = tenantResource{}
 
 var defaultTimeouts = map[string]string{"create": "30m", "update": "120m", "delete": "60m"}
@@ -41,8 +40,10 @@ func refOf(values spec.Values) api.Ref {
 func neverServed(phase any) bool { return phase == "creating" || phase == "failed" }
 
 var (
+	// The state keeps the configured values of these, and has the tenant's in the attributes with the prefix current_.
+	lowerBounds        = []string{"size", "storage_gib", "quota_mib"}
 	identityAttributes = []string{"id", "dns_name", "endpoint"}
-	statusAttributes   = []string{"phase", "current_version", "current_size", "current_storage_gib", "current_quota_mib"}
+	statusAttributes   = []string{"phase", "current_version", "current_size", "current_storage_gib", "current_quota_mib", "effects"}
 )
 
 // store saves the values with the tenant's status. Unknown values are taken from the tenant.
@@ -53,7 +54,7 @@ func store(state *tfsdk.State, values spec.Values, tenant api.Tenant) {
 			values[name] = value
 		}
 	}
-	for _, name := range spec.Raisable {
+	for _, name := range lowerBounds {
 		values["current_"+name] = actual[name]
 	}
 	maps.Copy(values, spec.Values{
@@ -61,58 +62,6 @@ func store(state *tfsdk.State, values spec.Values, tenant api.Tenant) {
 		"phase": tenant.Phase, "current_version": tenant.Version,
 	})
 	state.Raw = encode(state.Raw.Type(), values)
-}
-
-// actualFor returns the tenant's spec, with the stored version if only a fleet patch has moved the tenant beyond it.
-func actualFor(stored spec.Values, tenant api.Tenant) spec.Values {
-	actual, patch := spec.Actual(tenant.Spec), tenant.Adjustments["version"]
-	if spec.ArePatchesInOrder(patch.Requested, stored["version"], actual["version"], patch.Value) {
-		actual["version"] = stored["version"]
-	}
-	return actual
-}
-
-func (tenantResource) ModifyPlan(_ context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
-	planned, prior := decodeObject(req.Plan.Raw), decodeObject(req.State.Raw)
-	if prior["phase"] == "moved" && planned != nil && planned["name"] != prior["name"] {
-		resp.Diagnostics.AddError("The tenant has moved", movedAdvice)
-		return
-	}
-	if prior != nil && (planned == nil || planned["name"] != prior["name"]) {
-		// Refusing only at apply would be too late: the tenant's certificates would already be revoked.
-		if prior["deletion_protection"] == true && !neverServed(prior["phase"]) {
-			resp.Diagnostics.AddError("The tenant has deletion protection", protectedText(text(prior["name"])))
-			return
-		}
-		if planned != nil {
-			resp.RequiresReplace.Append(path.Root("name"))
-		}
-		prior = nil
-	}
-	if planned == nil {
-		return
-	}
-	// Not a validator of the attribute: an existing tenant with such a name must stay readable and deletable.
-	if name := text(planned["name"]); prior == nil && strings.HasSuffix(name, "-") {
-		resp.Diagnostics.AddAttributeError(path.Root("name"), "Invalid tenant name",
-			fmt.Sprintf("The name %q must end with a letter or a digit, because it becomes part of a DNS name.", name))
-		return
-	}
-	maps.Copy(planned, spec.Plan(decodeObject(req.Config.Raw), prior))
-	if prior != nil {
-		for _, name := range slices.Concat(identityAttributes, statusAttributes) {
-			planned[name] = prior[name]
-		}
-		if !encode(req.Plan.Raw.Type(), planned).Equal(req.State.Raw) {
-			if prior["phase"] == "moved" {
-				resp.Diagnostics.AddError("The tenant has moved", movedAdvice)
-			}
-			for _, name := range statusAttributes {
-				planned[name] = unknown
-			}
-		}
-	}
-	resp.Plan.Raw = encode(req.Plan.Raw.Type(), planned)
 }
 
 const movedAdvice = `Remove the resource from the state with "state rm". Then put the new tenant's name and URL in the ` +
@@ -134,6 +83,7 @@ func (r tenantResource) Create(ctx context.Context, req resource.CreateRequest, 
 	taken := fmt.Errorf("A tenant of this name already exists. Choose another name, or import the tenant with the id %q. "+
 		"If you have renamed its resource, add a moved block instead.", ref.Name)
 
+	body, _ := spec.Changed(planned, nil, nil)
 	var change api.Change
 	err := client.Poll(ctx, func() (string, error) {
 		existing, err := client.Tenant(ctx, ref)
@@ -144,7 +94,7 @@ func (r tenantResource) Create(ctx context.Context, req resource.CreateRequest, 
 			return "", cmp.Or(err, taken)
 		}
 		// An interruption must not lose the response, which contains the id for the state.
-		change, err = client.Create(context.WithoutCancel(ctx), ref.Name, spec.Initial(planned))
+		change, err = client.Create(context.WithoutCancel(ctx), ref.Name, body)
 		if api.HasCode(err, "already-exists") {
 			return "", taken
 		}
@@ -157,6 +107,7 @@ func (r tenantResource) Create(ctx context.Context, req resource.CreateRequest, 
 	// Terraform marks a resource as tainted if Create returns both a state and an error:
 	// https://developer.hashicorp.com/terraform/plugin/framework/resources/create#caveats
 	tenant, _, err := client.Await(ctx, change)
+	planned["effects"] = codesOf(change.Effects)
 	store(&resp.State, planned, tenant)
 	if err != nil {
 		resp.Diagnostics.AddError(summary, err.Error()+"\n\nThe resource is tainted, so the next apply replaces it. "+
@@ -188,14 +139,18 @@ func (r tenantResource) Read(ctx context.Context, req resource.ReadRequest, resp
 		}
 		return
 	}
+	var drift spec.Values
+	var raised []string
+	if err == nil {
+		drift, raised, err = r.compare(ctx, tenant, stored, spec.Fields)
+	}
 	if err != nil {
 		report(&resp.Diagnostics, fmt.Sprintf("Cannot read tenant %q", ref.Name), err)
 		return
 	}
-	actual := actualFor(stored, tenant)
-	maps.Copy(stored, spec.Refresh(stored, actual))
+	maps.Copy(stored, drift)
 	store(&resp.State, stored, tenant)
-	if raised := spec.Raised(stored, actual); raised != nil {
+	if raised != nil {
 		resp.Diagnostics.AddWarning(fmt.Sprintf("Tenant %q is larger than configured", ref.Name), strings.Join(raised, "; ")+
 			". The control plane raises these values when members run out of memory or space, so the provider keeps them. "+
 			"To remove this warning, put the current values in the configuration. You can lower them afterwards.")
@@ -216,26 +171,30 @@ func (r tenantResource) Update(ctx context.Context, req resource.UpdateRequest, 
 	planned, prior := decodeObject(req.Plan.Raw), decodeObject(req.State.Raw)
 	ctx, cancel := withTimeout(ctx, planned, "update")
 	defer cancel()
-	ref := refOf(prior)
-	summary := fmt.Sprintf("Cannot update tenant %q", ref.Name)
-	tenant, err := r.provider.client.Tenant(ctx, ref)
+	summary := fmt.Sprintf("Cannot update tenant %q", prior["name"])
+	body, _ := spec.Changed(planned, prior, decodeObject(req.Config.Raw))
+	var tenant api.Tenant
+	var plan api.Plan
+	err := r.provider.client.WhenIdle(ctx, func() (err error) {
+		tenant, plan, err = r.planUpdate(ctx, prior, body)
+		return err
+	})
+	if reviewed, isKnown := planned["effects"].([]any); !isKnown {
+		planned["effects"] = codesOf(plan.Effects)
+	} else if slices.ContainsFunc(codesOf(plan.Effects), func(code any) bool { return !slices.Contains(reviewed, code) }) {
+		err = outdated("the effects of this update")
+	}
 	if err != nil {
 		report(&resp.Diagnostics, summary, err)
 		return
 	}
-	current := spec.Actual(tenant.Spec)
-	if planned["version"] == prior["version"] {
-		current = actualFor(prior, tenant)
-	}
-	for _, body := range spec.Changes(spec.Requested(planned, decodeObject(req.Config.Raw)), prior, current) {
-		if tenant, err = r.change(ctx, tenant, body, &resp.Diagnostics); err != nil {
-			// Store only the changes that the API has accepted, so that the next plan shows the others.
+	for _, request := range plan.Requests {
+		if tenant, err = r.change(ctx, tenant, request, plan.IsExact, &resp.Diagnostics); err != nil {
+			// Store only the values that the tenant has, so that the next plan shows the others.
 			report(&resp.Diagnostics, summary, err)
-			actual := actualFor(prior, tenant)
-			maps.Copy(prior, spec.Refresh(prior, actual))
-			for _, name := range spec.Raisable {
-				if actual[name] == planned[name] {
-					prior[name] = planned[name]
+			for name, actual := range spec.Actual(tenant.Spec) {
+				if reflect.DeepEqual(actual, planned[name]) {
+					prior[name] = actual
 				}
 			}
 			store(&resp.State, prior, tenant)
@@ -245,12 +204,12 @@ func (r tenantResource) Update(ctx context.Context, req resource.UpdateRequest, 
 	store(&resp.State, planned, tenant)
 }
 
-// change sends a spec and waits for its operation. It returns the last known state of the tenant, also with an error.
-func (r tenantResource) change(ctx context.Context, tenant api.Tenant, body map[string]any, diags *diag.Diagnostics) (api.Tenant, error) {
+// change sends a request and waits for its operation. It returns the last known state of the tenant, also with an error.
+func (r tenantResource) change(ctx context.Context, tenant api.Tenant, request api.Request, isExact bool, diags *diag.Diagnostics) (api.Tenant, error) {
 	client := r.provider.client
 	var change api.Change
 	err := client.WhenIdle(ctx, func() (err error) {
-		change, err = client.Set(ctx, tenant, body)
+		change, err = client.Send(ctx, tenant.Ref(), request, isExact)
 		return err
 	})
 	if err != nil {
@@ -280,7 +239,7 @@ func (r tenantResource) Delete(ctx context.Context, req resource.DeleteRequest, 
 			return
 		}
 		if err == nil {
-			_, err = client.Put(ctx, ref, map[string]any{"deletionProtection": false})
+			_, err = client.Send(ctx, ref, api.Request{Spec: map[string]any{"deletionProtection": false}}, false)
 		}
 		if err == nil {
 			err = client.Delete(ctx, ref, finalBackup)

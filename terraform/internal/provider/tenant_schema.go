@@ -27,6 +27,7 @@ func (tenantResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *
 		"current_size":        schema.StringAttribute{Computed: true, Description: "The size, including changes by the control plane."},
 		"current_storage_gib": schema.Int64Attribute{Computed: true, Description: "The disk size, including increases by the control plane."},
 		"current_quota_mib":   schema.Int64Attribute{Computed: true, Description: "The quota, including increases by the control plane."},
+		"effects":             schema.SetAttribute{ElementType: types.StringType, Computed: true, Description: "The codes of the effects of the planned change, or else of the last one."},
 	}
 	for _, f := range spec.Fields {
 		attributes[f.Name] = attributeOf(f, !f.Clearable)
@@ -65,10 +66,4 @@ func attributeOf(f spec.Field, computed bool) schema.Attribute {
 		return schema.MapNestedAttribute{NestedObject: schema.NestedAttributeObject{Attributes: parts}, Required: required, Optional: optional, Computed: computed, Description: about}
 	}
 	return schema.SingleNestedAttribute{Attributes: parts, Required: required, Optional: optional, Computed: computed, Description: about}
-}
-
-func (tenantResource) ValidateConfig(_ context.Context, req resource.ValidateConfigRequest, resp *resource.ValidateConfigResponse) {
-	for _, problem := range spec.Check(spec.Fields, decodeObject(req.Config.Raw)) {
-		reportProblem(&resp.Diagnostics, "Invalid value", problem)
-	}
 }

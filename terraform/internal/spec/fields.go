@@ -1,10 +1,9 @@
-// Package spec describes the fields of a tenant's spec, and decides what to plan, store and send. It does no I/O.
+// Package spec describes the fields of a tenant's spec, and their planned values. It does no I/O.
 package spec
 
 import (
 	_ "embed"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -22,11 +21,8 @@ type Field struct {
 	APIName     string `json:"apiName"`
 	Description string `json:"description"`
 	// Type is string, integer, boolean, set (of strings), map (of strings), object or objects (a map of objects).
-	Type     string   `json:"type"`
-	Enum     []any    `json:"enum"`
-	Minimum  *float64 `json:"minimum"`
-	Maximum  *float64 `json:"maximum"`
-	Required bool     `json:"required"`
+	Type     string `json:"type"`
+	Required bool   `json:"required"`
 	// Clearable fields have no default, and null removes them.
 	Clearable bool `json:"clearable"`
 	// InParts means that each part of the object has its own default.
@@ -79,54 +75,6 @@ func (f Field) rename(value any, names func(Field) (from, to string)) any {
 		}
 	}
 	return renamed
-}
-
-// Problem is an invalid value, and the path of its attribute.
-type Problem struct {
-	Path    []string
-	Message string
-}
-
-// Check returns the problems that can be found without the API.
-func Check(fields []Field, values Values) (problems []Problem) {
-	for _, f := range fields {
-		value := values[f.Name]
-		report := func(format string, args ...any) {
-			problems = append(problems, Problem{[]string{f.Name}, fmt.Sprintf(format, args...)})
-		}
-		switch value := value.(type) {
-		case Values:
-			for _, problem := range Check(f.Parts, value) {
-				problems = append(problems, Problem{append([]string{f.Name}, problem.Path...), problem.Message})
-			}
-		case []any:
-			for _, item := range value {
-				if !f.allows(item) {
-					report("must contain only %s, not %v", f.choices(), item)
-				}
-			}
-		case string, float64:
-			if !f.allows(value) {
-				report("must be one of %s, not %v", f.choices(), value)
-			}
-			if n, ok := value.(float64); ok && f.Minimum != nil && f.Maximum != nil && (n < *f.Minimum || n > *f.Maximum) {
-				report("must be from %.0f to %.0f, not %.0f", *f.Minimum, *f.Maximum, n)
-			}
-		}
-	}
-	return problems
-}
-
-func (f Field) allows(value any) bool {
-	return f.Enum == nil || value == (Unknown{}) || slices.Contains(f.Enum, value)
-}
-
-func (f Field) choices() string {
-	texts := make([]string, len(f.Enum))
-	for i, choice := range f.Enum {
-		texts[i] = fmt.Sprint(choice)
-	}
-	return strings.Join(texts, ", ")
 }
 
 // PathOf converts a field of an API error, such as spec.backup.drillHours, to the closest attribute path.

@@ -21,15 +21,6 @@ func app(permissions Values) Values { return Values{"app": permissions} }
 
 var writer = app(Values{"write": []any{"/a/", "/b/"}})
 
-func TestKeptValuesAreNeverSent(t *testing.T) {
-	prior, actual := tenant(nil), tenant(Values{"auth": "on", "users": writer})
-	config := Values{"members": 5.0}
-	got, _ := json.Marshal(Changes(Requested(Plan(config, prior), config), prior, actual))
-	if string(got) != `[{"members":5}]` {
-		t.Errorf("got %s", got)
-	}
-}
-
 func TestPlan(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -44,16 +35,9 @@ func TestPlan(t *testing.T) {
 		{"omitted users stay", nil, tenant(Values{"users": writer}), "users", writer},
 		{"a new tenant's users are not known", nil, nil, "users", Unknown{}},
 		{"an empty map removes the users", Values{"users": Values{}}, tenant(Values{"users": writer}), "users", Values{}},
-		{"reading what a user writes is no change", Values{"users": app(Values{"read": []any{"/a/"}, "write": []any{"/b/", "/a/"}})}, tenant(Values{"users": writer}), "users", writer},
-		{"unknown prefixes are a change", Values{"users": app(Values{"read": Unknown{}})}, tenant(Values{"users": app(Values{})}), "users", app(Values{"read": Unknown{}})},
-		{"a minor version matches its patch release", Values{"version": "3.6"}, tenant(nil), "version", "3.6.1"},
-		{"another minor version is a change", Values{"version": "3.7"}, tenant(nil), "version", "3.7"},
 		{"a removed argument returns to its default", nil, tenant(Values{"members": 5.0}), "members", 3.0},
 		{"the disk follows the volume", Values{"volume": "ephemeral"}, nil, "storage_gib", 21.0},
 		{"the disk of an unknown volume is unknown", Values{"volume": Unknown{}}, nil, "storage_gib", Unknown{}},
-		{"the case of a DNS name is no change", Values{"dns_names": []any{"Etcd.Example.com."}}, tenant(Values{"dns_names": []any{"etcd.example.com"}}), "dns_names", []any{"etcd.example.com"}},
-		{"other line endings are no change", Values{"client_cas": []any{"\ufeffa\r\nb\r\n"}}, tenant(Values{"client_cas": []any{"a\nb"}}), "client_cas", []any{"a\nb"}},
-		{"another CA is a change", Values{"client_cas": []any{"A\nb"}}, tenant(Values{"client_cas": []any{"a\nb"}}), "client_cas", []any{"A\nb"}},
 		{"an autoscaled size stays", Values{"autoscale": autoscale}, tenant(Values{"size": "large"}), "size", "large"},
 	} {
 		if got := Plan(c.config, c.prior)[c.field]; !reflect.DeepEqual(got, c.want) {
@@ -62,53 +46,24 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-func TestRefresh(t *testing.T) {
+func TestChanged(t *testing.T) {
 	for _, c := range []struct {
-		field          string
-		stored, actual any
-		isDrift        bool
+		name          string
+		config, prior Values
+		want          string
 	}{
-		{"version", "3.6", "3.6.9", false},
-		{"version", "3.6", "3.7.0", true},
-		{"version", "3.6.1", "3.6.16", true},
-		{"size", "small", "large", false},
-		{"size", "small", "micro", true},
-		{"storage_gib", 10.0, 20.0, false},
-		{"quota_mib", 2048.0, 1024.0, true},
-		{"members", 3.0, 5.0, true},
-		{"dns_names", []any{"a", "b"}, []any{"b", "a"}, false},
-		{"dns_names", []any{"A.example"}, []any{"a.example"}, false},
-		{"dns_names", nil, []any{}, true},
-		{"users", app(Values{"read": []any{}, "write": []any{"/b/", "/a/"}}), writer, false},
-		{"users", app(Values{"read": []any{"/a/", "/b/"}}), writer, true},
-		{"users", app(Values{}), app(Values{"read": []any{""}}), true},
-		{"users", Values{}, app(Values{}), true},
-		{"labels", Values{}, nil, false},
-		{"labels", nil, Values{"a": ""}, true},
+		{"kept values are not sent", Values{"members": 5.0}, Values{"users": writer}, `{"members":5}`},
+		{"users are sent whole", Values{"users": Values{"app": Values{"read": []any{""}}, "scraper": Values{}}}, nil, `{"users":{"app":{"read":[""]},"scraper":{}}}`},
+		{"stated users accompany a change of auth", Values{"auth": "on", "users": Values{}}, nil, `{"auth":"on","users":{}}`},
+		{"omitted users do not", Values{"auth": "on"}, nil, `{"auth":"on"}`},
+		{"a partly unknown field is not sent", Values{"users": app(Values{"read": []any{Unknown{}}})}, nil, `{}`},
+		{"an autoscaled size stays", Values{"autoscale": autoscale}, Values{"autoscale": autoscale, "size": "micro"}, `{}`},
+		{"the size returns when autoscaling ends", nil, Values{"autoscale": autoscale}, `{"autoscale":null,"size":"small"}`},
+		{"parts get their API names", Values{"auto_compaction": Values{"mode": "revision", "retention_revisions": 100.0}}, nil, `{"autoCompaction":{"mode":"revision","retentionRevisions":100}}`},
 	} {
-		want := map[bool]any{false: c.stored, true: c.actual}[c.isDrift]
-		if got := Refresh(Values{c.field: c.stored}, Values{c.field: c.actual})[c.field]; !reflect.DeepEqual(got, want) {
-			t.Errorf("%s from %v to %v: got %v", c.field, c.stored, c.actual, got)
-		}
-	}
-}
-
-func TestChanges(t *testing.T) {
-	for _, c := range []struct {
-		name                   string
-		planned, prior, actual Values
-		want                   string
-	}{
-		{"the version is sent separately", Values{"version": "3.7", "members": 5.0}, nil, nil, `[{"members":5},{"version":"3.7"}]`},
-		{"users are sent whole", Values{"users": Values{"app": Values{"read": []any{""}}, "scraper": Values{}}}, nil, nil, `[{"users":{"app":{"read":[""]},"scraper":{}}}]`},
-		{"a raised quota stays", nil, nil, Values{"quota_mib": 4096.0}, `[]`},
-		{"an increase never lowers a raised quota", Values{"quota_mib": 3000.0}, nil, Values{"quota_mib": 4096.0}, `[]`},
-		{"a lowered quota is sent", Values{"quota_mib": 1024.0}, nil, Values{"quota_mib": 4096.0}, `[{"quotaMiB":1024}]`},
-		{"an autoscaled size stays", Values{"autoscale": autoscale}, Values{"autoscale": autoscale}, Values{"autoscale": autoscale, "size": "micro"}, `[]`},
-		{"the size returns when autoscaling ends", nil, Values{"autoscale": autoscale}, Values{"autoscale": autoscale, "size": "large"}, `[{"autoscale":null,"size":"small"}]`},
-		{"parts get their API names", Values{"auto_compaction": Values{"mode": "revision", "retention_revisions": 100.0}}, nil, nil, `[{"autoCompaction":{"mode":"revision","retentionRevisions":100}}]`},
-	} {
-		if got, _ := json.Marshal(Changes(tenant(c.planned), tenant(c.prior), tenant(c.actual))); string(got) != c.want {
+		prior := tenant(c.prior)
+		body, _ := Changed(Plan(c.config, prior), prior, c.config)
+		if got, _ := json.Marshal(body); string(got) != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

@@ -26,10 +26,12 @@ const header = `terraform {
 }
 `;
 
+type Deployment = Pick<TestCloud['cloud'], 'apiUrl' | 'region' | 'credentials'>;
+
 export type Workspace = Awaited<ReturnType<typeof workspace>>;
 
 /** An initialized root module with its own state. It sees only the local cloud's credentials and the local mirror. */
-export async function workspace({ tofu, folder }: Installed, { cloud }: TestCloud) {
+export async function workspace({ tofu, folder }: Installed, { cloud }: { readonly cloud: Deployment }) {
   const cwd = mkdtempSync(join(folder, 'workspace-'));
   const isolated = systemMachine({
     HOME: cwd,
@@ -59,6 +61,7 @@ export async function workspace({ tofu, folder }: Installed, { cloud }: TestClou
   return {
     cwd,
     write,
+    run,
     /** These functions return the output, and throw it if the exit code is not the expected one. */
     succeeds: async (...args: string[]) => (await exits(0, ...args)).text,
     fails: async (...args: string[]) => (await exits(1, ...args)).text,
