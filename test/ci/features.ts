@@ -42,7 +42,7 @@ export const mainJobs: Readonly<Record<string, readonly string[]>> = {
   worker: ['backup-drill'],
   zones: ['zone-outage'],
 
-  api: ['bad-input', 'any-request'],
+  api: ['bad-input', 'any-request', 'five-clients'],
   cli: ['package'],
   console: ['console'],
   'control-plane': ['simulation'],
@@ -53,7 +53,7 @@ export const mainJobs: Readonly<Record<string, readonly string[]>> = {
   'local-cloud': ['restart'],
   nanny: ['nanny-contract'],
   packaging: ['package', 'packaged-cli'],
-  terraform: ['terraform-unit', 'terraform'],
+  terraform: ['terraform-unit', 'terraform', 'terraform-plans', 'five-clients'],
   tooling: ['scripts'],
 };
 

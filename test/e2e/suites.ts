@@ -94,6 +94,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'existing-vpc': { features: ['deployment'] },
   failover: { features: ['rebuild', 'restore'], alone: true },
   'first-create': { features: ['membership', 'dns', 'creation'], olderEtcd: true },
+  'five-clients': { features: ['api', 'cli', 'console', 'terraform'], repeatable: true, go: true },
   flags: { features: ['nanny'] },
   fleet: { features: ['fleet', 'patch', 'versions'], olderEtcd: true },
   'full-quota': { features: ['space', 'sizing', 'backup'], alone: true },
@@ -202,6 +203,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   teams: { features: ['teams', 'usage', 'api', 'deletion'] },
   'tenant-as-code': { features: ['deployment', 'certificates'] },
   terraform: { features: ['terraform'], repeatable: true, go: true },
+  'terraform-plans': { features: ['terraform'], repeatable: true, go: true },
   unattended: {
     features: ['notification', 'availability', 'monitoring', 'backup'],
   },
