@@ -68,6 +68,10 @@ const changes = () => world.requests.filter(({ method }) => method !== 'GET').ma
 
 const leftOut = 'Not imported: the member list, alarms and the history of earlier revisions.';
 const v2 = ' If clients use the v2 API, their keys are left out too: no snapshot holds them.';
+const effects = [
+  'Note: Unless the data has authentication enabled, every client can read all keys and remove members.',
+  'Note: The idle tenant costs about $52.58 a month.',
+].join('\n');
 
 function withAlarm(memberId: string, type: number): Buffer {
   const reader = new BoltReader(join(world.dir, write('plain.db', snapshotOf('3.6'))));
@@ -112,7 +116,7 @@ describe('nanny create --from-snapshot', () => {
     const { code, out, err } = await create(write('old.db', file));
     expect({ code, err }).toEqual({
       code: 0,
-      err: `old.db is intact: etcd ${minor}, revision 9, with etcd authentication enabled\n${leftOut}${minor < '3.6' ? v2 : ''}`,
+      err: `old.db is intact: etcd ${minor}, revision 9, with etcd authentication enabled\n${leftOut}${minor < '3.6' ? v2 : ''}\n${effects}`,
     });
     expect(out).toContain('Tenant "acme" is creating');
     const { restore } = (await world.api.store.get('acme'))!;
@@ -217,7 +221,7 @@ describe('nanny create --from-snapshot with an archive', () => {
     const { code, err } = await create(write('old.db', content));
     expect({ code, err }).toEqual({
       code: 0,
-      err: `old.db (unpacked) is intact: etcd 3.6, revision 9, with etcd authentication enabled\n${leftOut}`,
+      err: `old.db (unpacked) is intact: etcd 3.6, revision 9, with etcd authentication enabled\n${leftOut}\n${effects}`,
     });
     expect(await uploaded()).toEqual(snapshot);
     expect(readdirSync(temporary())).toEqual([]);

@@ -28,6 +28,9 @@ const interrupts = effect('interrupts-clients', false);
 const raisesPrice = effect('raises-price', false);
 
 const withoutAuthentication = 'Without authentication, every client can read all keys and remove members.';
+/** The API has not read the data yet. The spec follows it once the cluster runs. */
+const unlessDataHasAuthentication =
+  'Unless the data has authentication enabled, every client can read all keys and remove members.';
 
 /**
  * @param before undefined for a new tenant, which has no data or clients to protect
@@ -40,8 +43,11 @@ export function effectsOf(
   now: Date,
 ): Effect[] {
   const to = wantedSpec(after);
-  if (before === undefined)
-    return [...opens(to.auth === 'off', withoutAuthentication), ...priceEffects(0, after)];
+  if (before === undefined) {
+    const hasData = after.restore !== undefined || after.migration !== undefined;
+    const message = hasData ? unlessDataHasAuthentication : withoutAuthentication;
+    return [...opens(to.auth === 'off', message), ...priceEffects(0, after)];
+  }
   const { tenantId } = before;
   const from = wantedSpec(before);
   const shortening = shorteningIn(backups, before, to, now);
