@@ -25,6 +25,7 @@ const proxiedRoutes = [
   'getLogs',
   'getMemberMetrics',
   'listCredentials',
+  'getUsers',
   'changeUsers',
   'listOperations',
   'getOperation',

@@ -2445,11 +2445,15 @@ export interface Schemas {
     isApplied: boolean;
     users: Array<{
       name: string;
+      owner: "declaration" | "request" | "etcd";
       read: Array<string>;
       write: Array<string>;
+      roles: Array<string>;
+      otherAccess: Array<string>;
       existsInEtcd: boolean;
       passwordSalt: string | null;
     }>;
+    note: string | null;
   };
   RenewalState: {
     caBundle: string;

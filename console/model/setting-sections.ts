@@ -1,4 +1,4 @@
-import { meaningOfUsers, permissionsText } from '../../contracts/spec/users.ts';
+import { accessText, type ListedUser, type UserList } from '../../client/text/users.ts';
 import { type Action, actionNamed } from './actions.ts';
 import { settingFor, textOf } from './settings.ts';
 import { bytes } from './time.ts';
@@ -28,7 +28,18 @@ const row = (name: string, text: string, actionId?: string): SettingRow => ({
 const teamText = ({ name, labels }: NonNullable<TenantDocument['team']>): string =>
   [name, ...Object.entries(labels).map((label) => `Fixed label ${label.join('=')}`)].join('\n');
 
-const accessRows = ({ auth, users }: TenantDocument['spec']): SettingRow[] => [
+function userRow(user: ListedUser, auth: TenantDocument['spec']['auth']): SettingRow {
+  const { name, owner } = user;
+  const access = `${auth === 'on' ? '' : 'All keys while authentication is off. Once it is on: '}${accessText(user)}`;
+  return {
+    name: `User ${name}`,
+    text: owner === 'etcd' ? `${access}\nMade in etcd itself.` : access,
+    action: editUser(name, user),
+    removal: removeUser(name),
+  };
+}
+
+const accessRows = ({ auth }: TenantDocument['spec'], list: UserList | undefined): SettingRow[] => [
   row(
     'Authentication',
     auth === 'on' ? 'On' : 'Off: every client can use all keys and administer the cluster.',
@@ -36,20 +47,16 @@ const accessRows = ({ auth, users }: TenantDocument['spec']): SettingRow[] => [
   ),
   {
     name: 'Users',
-    text: 'root and the users that were made in etcd itself are not listed.',
+    text: list ? (list.note ?? 'root is not listed.') : 'The list has not been loaded.',
     action: addUser,
   },
-  ...meaningOfUsers(users).map((user) => ({
-    name: `User ${user.name}`,
-    text: `${auth === 'on' ? '' : 'All keys while authentication is off. Once it is on: '}${permissionsText(user)}`,
-    action: editUser(user.name, user),
-    removal: removeUser(user.name),
-  })),
+  ...(list?.users ?? []).map((user) => userRow(user, auth)),
 ];
 
 /** The Settings tab: each value beside the action that changes it, and the actions that cut off clients last. */
 export function settingSections(
   tenant: TenantDocument,
+  users?: UserList,
   sizeLabel: string = tenant.spec.size,
 ): SettingSection[] {
   const { spec, team, paused, hibernated, certificateAuthority: ca } = tenant;
@@ -73,7 +80,7 @@ export function settingSections(
         row('ID', tenant.id),
       ],
     },
-    { title: 'Access', rows: accessRows(spec) },
+    { title: 'Access', rows: accessRows(spec, users) },
     {
       title: 'Automation',
       rows: [

@@ -102,7 +102,6 @@ export const removeUser = (user: string): Action => ({
   ...common,
   id: 'remove-user',
   title: `Remove user ${user}`,
-  description:
-    'etcd does not end the watches that are open. To close its connections too, revoke its certificates.',
+  description: 'Its certificates and its password lose all keys, and its open watches end.',
   plan: (tenantId) => changeUser(tenantId, user, null, 'remove'),
 });

@@ -1,4 +1,6 @@
-import { useContext } from 'preact/hooks';
+import { useContext, useEffect } from 'preact/hooks';
+import { api } from '../client.ts';
+import { usePoll } from '../hooks.ts';
 import { refusalFor } from '../model/actions.ts';
 import { settingSections } from '../model/setting-sections.ts';
 import { describeSizes } from '../model/sizes.ts';
@@ -10,7 +12,14 @@ import { Panel } from './parts.tsx';
 export function Settings({ tenant }: { readonly tenant: TenantDocument }) {
   const pricing = useContext(AboutContext)?.pricing;
   const { members, size } = tenant.spec;
-  const sections = settingSections(tenant, pricing && describeSizes(pricing, members).labels[size]);
+  const { tenantId, generation } = tenant;
+  const { data: users, refresh } = usePoll(`users ${tenantId}`, () => api.call('getUsers', { tenantId }), {
+    minMs: 2_000,
+    maxMs: 15_000,
+  });
+  // biome-ignore lint/correctness/useExhaustiveDependencies: each change of the users raises the generation
+  useEffect(refresh, [generation]);
+  const sections = settingSections(tenant, users, pricing && describeSizes(pricing, members).labels[size]);
   return (
     <div class="settings">
       {sections.map(({ title, isDangerous, rows }) => {

@@ -1,7 +1,8 @@
 // etcd's users, roles and passwords in its database file (server/storage/schema/auth.go and bucket.go).
 
 import { BoltReader, type Entry } from '../bolt/reader.ts';
-import { message, string } from '../etcd/codec.ts';
+import { bytes, list, message, string, strings, uint32 } from '../etcd/codec.ts';
+import type { EtcdUsers } from '../etcd/users.ts';
 
 export interface AuthState {
   readonly authRevision: number;
@@ -26,11 +27,23 @@ export function readUsers(snapshot: string): StoredUsers {
   }
 }
 
-/** `User` in api/authpb/auth.proto. */
-const storedUser = message({ passwordHash: string(2) });
+/** `User`, `Permission` and `Role` in api/authpb/auth.proto. */
+const storedUser = message({ name: string(1), passwordHash: string(2), roles: strings(3) });
+const storedGrant = message({ type: uint32(1), key: bytes(2), rangeEnd: bytes(3) });
+const storedRole = message({ name: string(1), grants: list(2, storedGrant) });
 
-/** The bcrypt hash of a user's password, which no call of etcd returns. Empty if there is no such user or no password. */
-export function passwordHashIn(reader: BoltReader, user: string): string {
-  const value = reader.value('authUsers', user);
-  return value === undefined ? '' : storedUser.decode(value).passwordHash;
-}
+/** With the hashes of the passwords, which no call of etcd returns. */
+export const usersIn = (reader: BoltReader): EtcdUsers => ({
+  users: [...reader.entries('authUsers')].map(({ value }) => storedUser.decode(value)),
+  roles: [...reader.entries('authRoles')].map(({ value }) => {
+    const { name, grants } = storedRole.decode(value);
+    return {
+      name,
+      grants: grants.map(({ type, key, rangeEnd }) => ({
+        type,
+        key: key.toString('latin1'),
+        rangeEnd: rangeEnd.toString('latin1'),
+      })),
+    };
+  }),
+});

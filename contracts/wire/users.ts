@@ -1,17 +1,18 @@
-// How the control plane has a nanny bring etcd's users in line with the spec (node-image/src/admin/users.ts). Operators
-// can also change users with etcdctl, so the order says for each user what to do if etcd disagrees.
+// How the control plane has a nanny change etcd's users, and learns what they are (node-image/src/admin/users.ts).
 
 import * as z from 'zod';
+import { etcdUsersSchema } from '../etcd/users.ts';
 import { managedUserSchema, passwordHashSchema } from '../spec/users.ts';
 
-const userStateSchema = z.enum([
-  // The user or its password has not reached etcd yet. If etcd has a user of this name, the nanny takes it over.
-  'new',
-  // Like `new`, but an unmanaged user of this name is left alone, and reported as `foreign`.
-  'offered',
-  // The user has reached etcd. If it is missing now, it is reported as `deleted`, and not created again.
-  'applied',
+export const userPartSchema = z.enum([
+  // The user exists, holds its own role, and that role has exactly the prefixes.
+  'permissions',
+  // It holds no other role.
+  'roles',
+  // It has the given password, or none if none is given.
+  'password',
 ]);
+export type UserPart = z.infer<typeof userPartSchema>;
 
 const wantedUserSchema = z.strictObject({
   name: managedUserSchema,
@@ -19,9 +20,11 @@ const wantedUserSchema = z.strictObject({
   read: z.array(z.string()),
   /** Prefixes of the keys that the user may read and write. */
   write: z.array(z.string()),
-  state: userStateSchema,
-  /** Absent for a user that has only certificates. */
+  /** `offered`: an unmanaged user of this name is left alone. Only release 0.8 tells `new` from `applied`. */
+  state: z.enum(['new', 'offered', 'applied']),
   passwordHash: passwordHashSchema.optional(),
+  /** The parts to write. All others stay as etcd has them. Release 0.8 omits it: see `writesOf`. */
+  writes: z.array(userPartSchema).optional(),
 });
 
 export type WantedUser = z.infer<typeof wantedUserSchema>;
@@ -29,18 +32,24 @@ export type WantedUser = z.infer<typeof wantedUserSchema>;
 const modeSchema = z.enum([
   // Only reports the state of etcd.
   'check',
-  // Changes a running cluster.
+  // Carries out requests.
   'change',
-  // Sets up a new cluster. Its data may come from an older backup, so users and passwords that it lacks are written again.
+  // Also brings forward a new cluster whose data is older than the tenant's users.
   'first',
 ]);
 
 export const usersOrderSchema = z.strictObject({
   mode: modeSchema,
-  /** All managed users. The nanny removes any other user that it has managed. */
+  /** All managed users. The nanny removes any other user that holds a role of its own. */
   users: z.array(wantedUserSchema),
   /** Turns etcd's authentication on or off. If absent, it stays as it is. */
   auth: z.enum(['on', 'off']).optional(),
+  /** Users to remove, whatever their roles. */
+  remove: z.array(managedUserSchema).optional(),
+  /** The `marks` of all that the order does not describe and that may stay. If present, the rest is taken away. */
+  keep: z.array(z.int()).optional(),
+  /** The number of the last request. A nanny refuses an order that a newer one has overtaken. */
+  sequence: z.int().optional(),
 });
 
 export type UsersOrder = z.infer<typeof usersOrderSchema>;
@@ -50,10 +59,33 @@ export const usersAnswerSchema = z.strictObject({
   auth: z.enum(['on', 'off']),
   /** etcd's counter of changes to users and roles. */
   authRevision: z.int(),
-  /** The names of the `applied` users that somebody has deleted in etcd. */
+  /** The users of the order that etcd lacks, and that the order does not create. */
   deleted: z.array(z.string()),
-  /** The names of the `offered` users that exist in etcd as unmanaged users. */
+  /** The `offered` users that exist in etcd as unmanaged users. */
   foreign: z.array(z.string()),
+  /** Absent from release 0.8, and if it is too large for an answer. */
+  found: etcdUsersSchema.optional(),
+  /** Somebody can no longer read a key that it could read before the order. */
+  hasTakenAway: z.boolean().optional(),
 });
 
 export type UsersAnswer = z.infer<typeof usersAnswerSchema>;
+
+/** The parts to write, also for an order of release 0.8. @param hasRole whether etcd has the user's own role */
+export function writesOf(user: WantedUser, mode: UsersOrder['mode'], exists: boolean, hasRole: boolean) {
+  const { writes, state, passwordHash } = user;
+  if (writes !== undefined) return writes;
+  // `etcdctl user delete` leaves the role. If a new cluster lacks both, its data is from before the user.
+  if (state === 'applied' && !exists && (mode !== 'first' || hasRole)) return [];
+  const parts: UserPart[] = ['permissions'];
+  if (state === 'new' && mode === 'change') parts.push('roles');
+  if (passwordHash !== undefined && (state !== 'applied' || mode === 'first')) parts.push('password');
+  return parts;
+}
+
+/** A nanny of release 0.8 refuses an order with a field that it does not know. */
+export const orderForRelease08 = ({ mode, users, auth }: UsersOrder): UsersOrder => ({
+  mode,
+  users: users.map(({ writes: _writes, ...user }) => user),
+  ...(auth && { auth }),
+});

@@ -41,7 +41,12 @@ import {
   type SealOrder,
   type StartSeedOrder,
 } from '../../contracts/wire/recovery.ts';
-import { type UsersAnswer, type UsersOrder, usersAnswerSchema } from '../../contracts/wire/users.ts';
+import {
+  orderForRelease08,
+  type UsersAnswer,
+  type UsersOrder,
+  usersAnswerSchema,
+} from '../../contracts/wire/users.ts';
 import type { NannyClient, NannyTarget } from '../engine/ports/nanny.ts';
 import type { KeyVault } from '../engine/ports/pki.ts';
 
@@ -212,7 +217,13 @@ export class NannyHttpClient implements NannyClient {
   }
 
   async applyUsers(target: NannyTarget, fence: number, order: UsersOrder): Promise<UsersAnswer> {
-    return await this.#call(target, usersAnswerSchema, change('users', fence, { ...order }));
+    const send = (sent: UsersOrder) =>
+      this.#call(target, usersAnswerSchema, change('users', fence, { ...sent }));
+    return await send(order).catch((error: unknown) => {
+      if (error instanceof ControlPlaneError && error.code === 'invalid-request')
+        return send(orderForRelease08(order));
+      throw error;
+    });
   }
 
   async tryAuthority(target: NannyTarget, fence: number, order: TrialOrder): Promise<TrialAnswer> {

@@ -10,13 +10,10 @@ import {
 } from '../features/1-cluster/operations/deferred.ts';
 import { describeWindow } from '../features/1-cluster/operations/plan.ts';
 import type { Operation } from '../model/operation.ts';
-import { dueAt, dueNow } from '../model/record/engine.ts';
+import { dueAt, dueNow, firstCheckMs } from '../model/record/engine.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Context } from './endpoint.ts';
 import { record, requestReconcile } from './operations.ts';
-
-/** Time allowed for writing the operation's item before the sweep picks up the operation. */
-const firstCheckMs = 5_000;
 
 /**
  * Adds the operation to the record and makes the tenant due shortly. An operation that must wait for the maintenance

@@ -96,14 +96,8 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
       return responsible === 'sweep' ? idle : run(responsible);
     case 'idle':
       return idle;
-    case 'ended': {
-      const backup = needsBackupAfter(tenant, now, cause.controller) ? run('backup').messages : [];
-      // An operation may leave the rest to a repair, which only the sweep can begin.
-      const isLeftOver = responsible === 'sweep' && needsRepair(tenant);
-      // A deletion may have waited for the end of this operation.
-      const hasMoreWork = cause.controller !== 'backup' && (isLeftOver || awaitsFinalBackup(tenant));
-      return { ...idle, messages: [...backup, ...(hasMoreWork ? run(responsible).messages : [])] };
-    }
+    case 'ended':
+      return { ...idle, messages: afterEnd(tenant, now, cause.controller) };
     case 'resting':
       return { checkAt: after(restingCheckMs), messages: upkeep(tenant, now, hasBucketWork(tenant, now)) };
     case 'unobserved': {
@@ -140,6 +134,20 @@ function once(tenant: TenantRecord, now: Date, controller: ControllerName, run: 
   return pending !== undefined && pending.getTime() <= run.checkAt.getTime() + 1_000
     ? { checkAt: pending, messages: [] }
     : { ...run, noted: controller };
+}
+
+function afterEnd(tenant: TenantRecord, now: Date, controller: ControllerName): Message[] {
+  const backup = needsBackupAfter(tenant, now, controller) ? [messageFor(tenant, 'backup')] : [];
+  if (controller === 'backup') return backup;
+  const responsible = controllerOf(tenant);
+  // An operation may leave the rest to a repair, which only the sweep can begin.
+  const isLeftOver = responsible === 'sweep' && needsRepair(tenant);
+  // A deletion may have waited for the end of this operation. So may a change of the users, which the sweep reports.
+  const next = new Set([
+    ...(isLeftOver || awaitsFinalBackup(tenant) ? [responsible] : []),
+    ...(tenant.users?.waiting ? (['sweep'] as const) : []),
+  ]);
+  return [...backup, ...[...next].map((each) => messageFor(tenant, each))];
 }
 
 /**

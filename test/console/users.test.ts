@@ -5,16 +5,24 @@ import { addUser, editUser, removeUser } from '../../console/model/users.ts';
 import { tenantDocument } from './documents.ts';
 
 const base = tenantDocument('acme');
-const users = { scraper: {}, app: { write: ['/app/'], read: ['/shared/'] } };
-const tenant = { ...base, spec: { ...base.spec, auth: 'on' as const, users } };
+const user = { owner: 'request', read: [], write: [], roles: [], otherAccess: [] };
+const users = [
+  { ...user, name: 'app', write: ['/app/'], read: ['/shared/'] },
+  { ...user, name: 'ledger', write: ['/ledger/'], roles: ['root'] },
+  { ...user, name: 'scraper' },
+  { ...user, name: 'guest', owner: 'etcd', roles: ['guests'], otherAccess: ['reads "/public/"'] },
+];
+const tenant = { ...base, spec: { ...base.spec, auth: 'on' as const } };
 
 test('the settings show the state of authentication, and each user with its permissions', () => {
-  const { rows } = settingSections(tenant).find(({ title }) => title === 'Access')!;
+  const { rows } = settingSections(tenant, { users, note: null }).find(({ title }) => title === 'Access')!;
   expect(rows.map(({ name, text }) => [name, text])).toEqual([
     ['Authentication', 'On'],
     ['Users', expect.stringContaining('root')],
     ['User app', 'reads and writes "/app/"; reads "/shared/"'],
+    ['User ledger', 'administrator, with the role root'],
     ['User scraper', 'no keys'],
+    ['User guest', 'reads "/public/" (roles: guests)\nMade in etcd itself.'],
   ]);
 });
 

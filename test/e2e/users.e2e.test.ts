@@ -1,7 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { Etcd3 } from 'etcd3';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ports, withPort } from '../../contracts/etcd/addresses.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
@@ -149,6 +150,35 @@ describe('a tenant of etcd 3.6', () => {
     expect(await canRead('leaver')).toBe(false);
     await setUser(cloud, 'acme', 'leaver', '--read-only');
     expect(await canRead('leaver')).toBe(true);
+  });
+
+  test('the watch of a user ends before the loss of its keys is reported', async () => {
+    await connect('acme', 'watcher', ['--user', 'watcher', '--prefix', '/app/']);
+    const [ca, cert, key] = ['ca.pem', 'client.pem', 'client-key.pem'].map((name) =>
+      readFileSync(join(folder, 'acme', 'watcher', name)),
+    );
+    const client = new Etcd3({
+      hosts: (await cloud.tenant('acme')).members.map(({ clientUrl }) => clientUrl),
+      grpcOptions: { 'grpc.ssl_target_name_override': 'localhost' },
+      credentials: { rootCertificate: ca, certChain: cert, privateKey: key },
+    });
+    onTestFinished(() => client.close());
+    const seen = [];
+    const watcher = await client.watch().prefix('/app/').create();
+    for (const event of ['put', 'disconnected']) watcher.on(event, () => seen.push(event));
+    watcher.on('error', () => undefined);
+    await asRoot('put', '/app/watched', '1');
+    await until('the watch to work', () => seen.includes('put'));
+    await setUser(cloud, 'acme', 'watcher', '--prefix', '/elsewhere/');
+    expect(seen).toContain('disconnected');
+  });
+
+  test('a role that root grants is listed, and new permissions take it away', async () => {
+    await asRoot('user', 'grant-role', 'watcher', 'root');
+    const list = async () => (await cloud.cliBelow('user', 'list', 'acme')).stdout;
+    await until('the role to be listed', async () => /^watcher .*administrator/m.test(await list()));
+    await setUser(cloud, 'acme', 'watcher', '--prefix', '/elsewhere/');
+    expect([await canRead('watcher'), /administrator/.test(await list())]).toEqual([false, false]);
   });
 
   test('a user that root deletes in etcd leaves the spec', async () => {

@@ -24,9 +24,6 @@ export class FakeAuthStore {
 
   readonly #reads = {
     userList: () => ({ users: [...this.users.keys()] }),
-    roleList: () => ({ names: [...this.roles.keys()] }),
-    userGet: ({ name }) => ({ names: [...this.#user(name).roles] }),
-    roleGet: ({ name }) => ({ permissions: this.#role(name) }),
     authStatus: () => ({ enabled: this.isEnabled, authRevision: String(this.revision) }),
   };
 
@@ -76,9 +73,25 @@ export class FakeAuthStore {
     return {};
   }
 
-  storedHashOf(name) {
-    const { hasPassword, hashedPassword = btoa('unknown') } = this.#user(name);
-    return hasPassword ? atob(hashedPassword) : '';
+  async stored() {
+    const text = (bytes) => bytes.toString('latin1');
+    return {
+      isAuthEnabled: this.isEnabled,
+      authRevision: this.revision,
+      users: [...this.users].map(([name, { roles, hasPassword, hashedPassword = btoa('unknown') }]) => ({
+        name,
+        roles: [...roles],
+        passwordHash: hasPassword ? atob(hashedPassword) : '',
+      })),
+      roles: [...this.roles].map(([name, permissions]) => ({
+        name,
+        grants: permissions.map(({ type, key, rangeEnd }) => ({
+          type,
+          key: text(key),
+          rangeEnd: text(rangeEnd),
+        })),
+      })),
+    };
   }
 
   /** Such as `write /app/`. */

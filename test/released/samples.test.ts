@@ -3,7 +3,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { authorsKeyOf, readAuthorsKey, readDeltaName } from '../../contracts/backup/keys.ts';
 import { unpackAuthors } from '../../contracts/delta/authors.ts';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
-import { isRemoved, orderFor } from '../../lambdas/features/1-cluster/users/state.ts';
+import { orderFor } from '../../lambdas/features/1-cluster/users/order.ts';
+import { isRemoved } from '../../lambdas/features/1-cluster/users/state.ts';
 import { createModule } from '../../local/services/dynamodb/index.ts';
 import { createWorld, type World } from '../lambdas/api/world.ts';
 import { startCloud, type TestCloud } from '../local/services/cloud.ts';
@@ -29,7 +30,14 @@ test('users keep their permissions and passwords, count as applied, and stay rem
   const path = '/v1/tenants/acme/users';
   expect((await world.send('GET', path)).body).toMatchObject(answers[path]);
   const tenant = (await world.deps.store.get('acme'))!;
-  expect(orderFor(tenant)).toMatchObject({ ...usersOrder, mode: 'check' });
+  expect(orderFor(tenant).mode).toBe('check');
+  const checked = { incarnation: 99, isBehind: true };
+  const behind = {
+    ...tenant,
+    incarnation: { ...tenant.incarnation, number: 99 },
+    users: { ...tenant.users, checked },
+  };
+  expect(orderFor(behind).users).toMatchObject(usersOrder.users);
   expect(usersOrder.users).toContainEqual(
     expect.objectContaining({ name: 'app', passwordHash: expect.any(String) }),
   );

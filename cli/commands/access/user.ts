@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { Option } from 'commander';
+import { accessText, passwordText } from '../../../client/text/users.ts';
 import { allKeys, type Permissions, permissionsText } from '../../../contracts/spec/users.ts';
 import { hashFor, readPassword } from '../../credentials/password.ts';
 import {
@@ -34,25 +35,18 @@ export function defineUsers(define: Define): void {
     (command) =>
       command
         .description('list the etcd users and their permissions')
-        .addHelpText('after', examples('user list acme'))
-        .addHelpText(
-          'after',
-          notes('For root and the users that were made in etcd itself: nanny etcdctl <tenant> -- user list'),
-        ),
+        .addHelpText('after', examples('user list acme')),
     async (context, _options, tenantId) => {
       const found = await (await context.api()).call('getUsers', { tenantId });
       if (found.auth === 'off') context.progress(offNote(tenantId));
       if (!found.isApplied)
         context.progress('etcd does not have the latest change yet. It gets it once it serves.');
-      const rows = found.users.map((user) => [
-        user.name,
-        user.passwordSalt ? 'yes' : 'no',
-        permissionsText(user),
-      ]);
+      if (found.note !== null) context.progress(found.note);
+      const rows = found.users.map((user) => [user.name, user.owner, passwordText(user), accessText(user)]);
       context.print(found, () =>
         rows.length === 0
           ? [`"${tenantId}" has no users yet. "nanny connect ${tenantId}" creates the first.`]
-          : table(['USER', 'PASSWORD', 'PERMISSIONS'], rows),
+          : table(['USER', 'MADE BY', 'PASSWORD', 'PERMISSIONS'], rows),
       );
     },
   );
@@ -108,9 +102,7 @@ export function defineUsers(define: Define): void {
         .addHelpText('after', examples('user remove acme billing'))
         .addHelpText(
           'after',
-          notes(
-            'etcd does not end the watches that are open. To close its connections too: nanny cert revoke <tenant> --user <user>',
-          ),
+          notes("To end the user's open watches, the members are restarted one at a time."),
         ),
     (context, options, tenantId, user) => change(context, options, tenantId, user, null),
   );

@@ -6,7 +6,7 @@ const nouns: Partial<Readonly<Record<OperationKind, string>>> = {
   patch: 'version change',
   replace: 'member replacement',
   'rotate-ca': 'CA rotation',
-  withdraw: 'certificate revocation',
+  withdraw: 'revocation of access',
   drill: 'backup verification',
   remediate: 'repair',
   recover: 'recovery',

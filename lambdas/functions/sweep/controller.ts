@@ -2,7 +2,7 @@ import { activityOf, controllerOf } from '../../engine/activity-of.ts';
 import { dispatch } from '../../engine/dispatch.ts';
 import { nothingSeen } from '../../engine/observe/observation.ts';
 import type { SweepDeps } from '../../engine/sweep-deps.ts';
-import { memberForUsers } from '../../features/1-cluster/users/plan.ts';
+import { hasOutcomes, memberForUsers } from '../../features/1-cluster/users/plan.ts';
 import { syncUsers } from '../../features/1-cluster/users/sweep.ts';
 import { expiriesAreDue } from '../../features/2-records/certificates/expiry.ts';
 import { noteRevoked, refreshExpiries } from '../../features/2-records/certificates/sweep.ts';
@@ -33,7 +33,7 @@ export async function sweepTenant(
   const due: Due = { expiries: false };
   const result = await reconcile(deps, sweepController(deps, stopped, due), tenantId, deadline);
   // These come last, because the sweep saves nothing if the record changes while it observes the tenant.
-  if (due.usersThrough !== undefined) await syncUsers(deps, tenantId, due.usersThrough);
+  if (due.usersThrough !== undefined || due.usersOutcomes) await syncUsers(deps, tenantId, due.usersThrough);
   if (due.expiries) await refreshExpiries(deps, tenantId);
   return result;
 }
@@ -43,6 +43,7 @@ interface Due {
   expiries: boolean;
   /** A member's name. */
   usersThrough?: string | undefined;
+  usersOutcomes?: boolean;
 }
 
 function sweepController(deps: SweepDeps, stopped: readonly TaskView[], due: Due): Controller {
@@ -75,6 +76,7 @@ function sweepController(deps: SweepDeps, stopped: readonly TaskView[], due: Due
       if (activityOf(tenant).isObserved) await noteRevoked(deps, tenant, observation);
       due.expiries ||= expiriesAreDue(tenant, clock.now());
       due.usersThrough = memberForUsers(tenant, observation);
+      due.usersOutcomes = hasOutcomes(tenant);
     },
     plan: (tenant, observation, now) => planSweep(tenant, observation, now, context),
     handlers: {},

@@ -39,6 +39,9 @@ export const firstSchedule = (at: Date): Schedule => ({ nextCheckAt: at.toISOStr
 export const dueAt = <T extends Scheduled>(tenant: T, at: Date | number): T =>
   withSchedule(tenant, { nextCheckAt: new Date(at).toISOString() });
 
+/** Time allowed for writing an operation's item before the sweep picks up the operation. */
+export const firstCheckMs = 5_000;
+
 /** Backups run concurrently with everything else. Of the other functions, one at a time is responsible. */
 const backupMessageOf = ({ schedule: { messages } }: Scheduled) =>
   messages?.backup === undefined ? undefined : { backup: messages.backup };

@@ -50,6 +50,7 @@ import { usersOrderSchema } from '../../../contracts/wire/users.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { compact } from '../etcd/compaction.ts';
 import { notProbed } from '../observe/observer.ts';
+import { authStoreOf } from './auth-store.ts';
 import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
 import type { FencingTokens } from './fencing-token.ts';
@@ -64,7 +65,7 @@ import {
   raiseCorrupt,
   removeMember,
 } from './operations.ts';
-import { applyUsers, withStoredHashes } from './users.ts';
+import { applyUsers } from './users.ts';
 
 export interface AdminRequest {
   readonly method: string;
@@ -81,6 +82,8 @@ export interface AdminDeps {
   readonly etcd: () => EtcdClient;
   /** The path of etcd's database file. */
   readonly database: string;
+  /** @throws TransientError if a newer order has overtaken this one */
+  readonly checkUsersOrder: (sequence: number | undefined) => void;
   readonly snapshot: (request: SnapshotRequest) => SnapshotProgress;
   readonly backup: (order: BackupOrder) => Promise<void>;
   readonly marks: (from: number, to: number) => TimeMark[];
@@ -229,9 +232,10 @@ const changes: Readonly<Record<string, PostRoute>> = {
     await deps.revoke(wanted);
     return {};
   }),
-  '/v1/users': nannyRoute(usersOrderSchema, ({ etcd, database }, order) =>
-    applyUsers(withStoredHashes(etcd(), database), order),
-  ),
+  '/v1/users': nannyRoute(usersOrderSchema, ({ etcd, database, checkUsersOrder }, order) => {
+    checkUsersOrder(order.sequence);
+    return applyUsers(authStoreOf(etcd(), database), order);
+  }),
   '/v1/try-authority': nannyRoute(trialOrderSchema, (deps, wanted) => deps.tryAuthority(wanted)),
 };
 

@@ -1,23 +1,11 @@
-import {
-  bool,
-  bytes,
-  list,
-  message,
-  nested,
-  type Of,
-  string,
-  strings,
-  uint32,
-} from '../../../contracts/etcd/codec.ts';
+import { bool, bytes, message, nested, string, uint32 } from '../../../contracts/etcd/codec.ts';
 
 const empty = message({});
 const named = message({ name: string(1) });
-const names = message({ names: strings(2) });
 const userAndRole = message({ user: string(1), role: string(2) });
 
 /** `type`: 0 read, 1 write, 2 both (api/authpb/auth.proto). */
 const permission = message({ type: uint32(1), key: bytes(2), rangeEnd: bytes(3) });
-export type Permission = Of<typeof permission>;
 
 const call = <Request, Response>(name: string, request: Request, response: Response) => ({
   path: `/etcdserverpb.Auth/${name}`,
@@ -34,8 +22,6 @@ export const authCalls = {
     message({ name: string(1), password: string(2), options: nested(3, message({ noPassword: bool(1) })) }),
     empty,
   ),
-  /** The answer has the user's roles. */
-  userGet: call('UserGet', named, names),
   userDelete: call('UserDelete', named, empty),
   userChangePassword: call(
     'UserChangePassword',
@@ -45,8 +31,6 @@ export const authCalls = {
   userGrantRole: call('UserGrantRole', userAndRole, empty),
   userRevokeRole: call('UserRevokeRole', userAndRole, empty),
   roleAdd: call('RoleAdd', named, empty),
-  roleGet: call('RoleGet', named, message({ permissions: list(2, permission) })),
-  roleList: call('RoleList', empty, names),
   roleDelete: call('RoleDelete', named, empty),
   roleGrantPermission: call(
     'RoleGrantPermission',

@@ -13,18 +13,18 @@ export interface DrainDeps {
 }
 
 /**
- * Stops etcd before its member is removed, because a removal while clients are connected fails their requests in flight
+ * Stops etcd, which closes its connections. That also precedes a removal, which would otherwise fail the requests in flight
  * (`raft: stopped`). Resolves when etcd has stopped. If the task still runs after `seconds`, etcd is started again.
  * @throws ControlPlaneError
  */
 export async function drain({ seconds }: DrainOrder, deps: DrainDeps): Promise<void> {
   const { supervisor, service, log, timing } = deps;
-  log.info('Stopping etcd, so that its clients use other members before this one is removed', { seconds });
+  log.info('Stopping etcd, so that its clients connect again', { seconds });
   const stopped = Promise.withResolvers<void>();
   const meanwhile = async () => {
     stopped.resolve();
     await timing.sleep(seconds * 1_000, supervisor.stopping);
-    if (!supervisor.stopping.aborted) log.warn('This member was not removed: starting its etcd again');
+    if (!supervisor.stopping.aborted) log.info('Starting etcd again');
   };
   const restarted = service.restart({ meanwhile });
   // The control plane removes the member and then stops its task, so etcd may never restart.

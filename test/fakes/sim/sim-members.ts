@@ -159,8 +159,8 @@ export class SimMembers extends SimNannies implements NannyClient {
     const hung = this.unsealed(target, fence);
     if (hung.failure === 'hung') return this.restart(hung, seconds * 1_000);
     const { member, raft, disk } = this.serving(target, fence);
-    // A drain precedes a removal, so the rules for removals are checked here, while the member still serves.
-    this.o.events.removing(raft, disk.etcdId);
+    // A longer drain precedes a removal, so the rules for removals are checked here, while the member still serves.
+    if (seconds > 1) this.o.events.removing(raft, disk.etcdId);
     this.#restartAsPlanned(member, seconds * 1_000);
   }
 

@@ -1,8 +1,9 @@
 import { release } from '../../../contracts/release.ts';
 import { createPki } from '../../../lambdas/adapters/pki/x509-pki.ts';
 import type { ApiDeps } from '../../../lambdas/api-kit/deps.ts';
-import { withAnswer } from '../../../lambdas/features/1-cluster/users/changes.ts';
-import { digestOf, orderFor } from '../../../lambdas/features/1-cluster/users/state.ts';
+import { withAnswer } from '../../../lambdas/features/1-cluster/users/answer.ts';
+import { orderFor } from '../../../lambdas/features/1-cluster/users/order.ts';
+import { hasRequests } from '../../../lambdas/features/1-cluster/users/state.ts';
 import { syncUsers } from '../../../lambdas/features/1-cluster/users/sweep.ts';
 import { createApp } from '../../../lambdas/functions/api/app.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
@@ -159,15 +160,29 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
   /** The users in the etcd of a tenant whose creation has finished. */
   const etcdOf = (tenantId: string): FakeAuthStore => authStores.get(tenantId)!;
   const nannies = { applyUsers: ({ tenant }, _fence, order) => applyUsers(etcdOf(tenant.tenantId), order) };
-  const syncUsersOf = (tenantId: string) =>
-    syncUsers({ ...deps, dispatcher: new FakeDispatcher(), nannies }, tenantId, 'maaaaaaaa');
+  const sweep = (tenantId: string, member?: string) =>
+    syncUsers({ ...deps, dispatcher: new FakeDispatcher(), nannies }, tenantId, member);
+  /** The tenants whose members have been restarted to close watches, once for each time. */
+  const restarted: string[] = [];
+
+  /** Also stands in for the operation that restarts the members. */
+  async function syncUsersOf(tenantId: string): Promise<void> {
+    await sweep(tenantId, 'maaaaaaaa');
+    const { operation, ...tenant } = (await store.get(tenantId))!;
+    if (operation?.kind !== 'withdraw' || !tenant.users?.openWatches?.members.length) return;
+    const users = { ...tenant.users, openWatches: { ...tenant.users.openWatches, members: [] } };
+    await store.save({ ...tenant, users, recordVersion: tenant.recordVersion + 1 }, tenant.recordVersion);
+    const item = (await store.getOperation(tenantId, operation.operationId))!;
+    await store.putOperation({ ...item, state: 'succeeded', endedAt: now.toISOString() });
+    restarted.push(tenantId);
+    await sweep(tenantId);
+  }
 
   /** Applies changed users, as the sweep does while a request or a command waits. */
   async function sweepUsers(): Promise<void> {
     for (const tenantId of authStores.keys()) {
       const tenant = await store.get(tenantId);
-      const isDue =
-        tenant?.users?.applied && (digestOf(tenant) !== tenant.users.applied.digest || tenant.users.waiting);
+      const isDue = tenant?.users?.applied && (hasRequests(tenant) || tenant.users.waiting);
       if (isDue) await syncUsersOf(tenantId);
     }
   }
@@ -256,6 +271,7 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
     etcdOf,
     sweepUsers,
     syncUsersOf,
+    restarted,
     whileDefault,
     write,
     advance: (ms: number) => {

@@ -1,109 +1,122 @@
+// Records the requests for etcd's users. answer.ts records what became of them.
+
+import { grantsFor, losesReading } from '../../../../contracts/etcd/users.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
-import type { Permissions, Users } from '../../../../contracts/spec/users.ts';
-import type { UsersAnswer } from '../../../../contracts/wire/users.ts';
+import { isSameValue } from '../../../../contracts/lib/same-value.ts';
+import { meaningOfPermissions, type Permissions } from '../../../../contracts/spec/users.ts';
+import type { UserPart } from '../../../../contracts/wire/users.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { maxRemembered, type UsersState } from '../../../model/record/users.ts';
-import { digestOf, isOffered, loginOf } from './state.ts';
+import type { UserRequest, UsersState } from '../../../model/record/users.ts';
+import { isRemoved, isWithoutLogin, otherAccessOf, passwordOf, permissionsOf, requestsOf } from './state.ts';
+import { stateAfter, statesIn, type UserState } from './states.ts';
+import { remembering, type StoredUser, withState, withStoredUsers } from './store.ts';
 
-/** Empty lists are left out of the record. */
-function withState(tenant: TenantRecord, change: UsersState): TenantRecord {
-  const parts = Object.entries({ ...tenant.users, ...change });
-  const users = Object.fromEntries(parts.filter(([, part]) => Object.keys(part).length > 0));
-  return { ...tenant, users };
+/** With `permissions`, the user gets exactly these and loses its other roles. Without, it keeps both. */
+export interface UserChange {
+  readonly permissions?: Permissions | undefined;
+  readonly passwordHash?: string | undefined;
 }
 
-/** Each change makes the descriptor due, and is no work on the members. */
-function withSpec(tenant: TenantRecord, change: Partial<TenantRecord['spec']>): TenantRecord {
-  const generation = tenant.generation + 1;
-  const isSettled = tenant.observedGeneration === tenant.generation;
-  const observedGeneration = isSettled ? generation : tenant.observedGeneration;
-  return { ...tenant, spec: { ...tenant.spec, ...change }, generation, observedGeneration };
-}
+/** Null removes a user. */
+export type UserChanges = Readonly<Record<string, UserChange | null>>;
 
-const remembering = (hashes: readonly number[] = [], names: readonly string[]): number[] =>
-  [...new Set([...hashes, ...names.map(fnv1a)])].slice(-maxRemembered);
-
-function forgetting(hashes: readonly number[] = [], names: readonly string[]): number[] {
-  const unwanted = new Set(names.map(fnv1a));
-  return hashes.filter((hash) => !unwanted.has(hash));
-}
-
-/** Follows a change of the spec's users: those that have left it lose their password, and count as removed. */
-export function withRemovalsNoted(tenant: TenantRecord, before: Users): TenantRecord {
-  const isListed = (name: string) => Object.hasOwn(tenant.spec.users, name);
-  const listed = Object.keys(tenant.spec.users);
-  const { passwords = {}, offered, removed, foreign } = tenant.users ?? {};
-  const gone = Object.keys(before).filter((name) => !isListed(name));
-  return withState(tenant, {
-    passwords: Object.fromEntries(Object.entries(passwords).filter(([name]) => isListed(name))),
-    offered: forgetting(offered, gone),
-    removed: forgetting(remembering(removed, gone), listed),
-    foreign: forgetting(foreign, listed),
-  });
-}
-
-export type UserChange = Permissions & { readonly passwordHash?: string | undefined };
-
-/** Sets the permissions of these users, and the passwords that are given. Null removes a user. */
-export function withUsers(
-  tenant: TenantRecord,
-  changes: Readonly<Record<string, UserChange | null>>,
-): TenantRecord {
-  const users = new Map(Object.entries(tenant.spec.users));
-  const passwords = new Map(Object.entries(tenant.users?.passwords ?? {}));
+export function withUsers(tenant: TenantRecord, changes: UserChanges): TenantRecord {
+  const sequence = (tenant.users?.sequence ?? 0) + 1;
+  const stateOf = statesIn(tenant);
+  const requests = new Map<string, UserRequest>(requestsOf(tenant).map((each) => [each.name, each]));
+  const stored = new Map<string, StoredUser>();
   for (const [name, change] of Object.entries(changes)) {
-    if (change === null) {
-      users.delete(name);
-      continue;
-    }
-    const { passwordHash, ...permissions } = change;
-    users.set(name, permissions);
-    if (passwordHash !== undefined) passwords.set(name, passwordHash);
+    const state = stateOf(name);
+    const earlier = requests.get(name)?.writes ?? [];
+    const writes = change ? [...new Set([...earlier, ...partsOf(tenant, name, state, change)])] : [];
+    requests.set(name, { name, sequence, writes });
+    stored.set(name, {
+      state: stateAfter(state, change ? 'set' : 'remove'),
+      permissions: change?.permissions ?? permissionsOf(tenant, name),
+      passwordHash: change?.passwordHash ?? passwordOf(tenant, name),
+    });
   }
-  const changed = withSpec(tenant, { users: Object.fromEntries(users) });
-  const offered = forgetting(tenant.users?.offered, Object.keys(changes));
-  const next = withState(changed, { passwords: Object.fromEntries(passwords), offered });
-  return withRemovalsNoted(next, tenant.spec.users);
+  const isLoss = Object.entries(changes).some(([name, change]) => takesReadingAway(tenant, name, change));
+  const noted = { sequence, requests: [...requests.values()], ...(isLoss && { loss: sequence }) };
+  return withState(withStoredUsers(tenant, stored), noted);
+}
+
+function partsOf(tenant: TenantRecord, name: string, state: UserState, change: UserChange): UserPart[] {
+  const { permissions, passwordHash } = change;
+  // Writing the permissions also completes a user that is created again, if that is interrupted.
+  const isCreated =
+    permissionsOf(tenant, name) === undefined || (passwordHash && isWithoutLogin(tenant, name));
+  // etcd may still have a removed user, whose password and roles must not return.
+  const isReplaced = state === 'leaving';
+  return [
+    ...(permissions || isCreated ? (['permissions'] as const) : []),
+    ...(permissions || isReplaced ? (['roles'] as const) : []),
+    ...(passwordHash || isReplaced ? (['password'] as const) : []),
+  ];
+}
+
+/** Whether a watch that the change would refuse may be open. A repeated request must wait for the same watches. */
+function takesReadingAway(tenant: TenantRecord, name: string, change: UserChange | null): boolean {
+  if (tenant.spec.auth === 'off') return false;
+  if (tenant.users?.openWatches?.users.includes(fnv1a(name))) return true;
+  // Root may have deleted the user, which has ended none of its watches.
+  if (change === null && isRemoved(tenant, name)) return true;
+  const held = grantsFor(permissionsOf(tenant, name) ?? {});
+  const hasOthers = (otherAccessOf(tenant, name)?.access.length ?? 0) > 0;
+  const password = passwordOf(tenant, name);
+  const isOwn = permissionsOf(tenant, name) !== undefined;
+  // The password of a user that was made in etcd is unknown.
+  const replacesPassword =
+    change?.passwordHash !== undefined &&
+    change.passwordHash !== password &&
+    (password !== undefined || !isOwn);
+  if (change === null || replacesPassword) return hasOthers || held.length > 0;
+  return change.permissions !== undefined && (hasOthers || losesReading(held, grantsFor(change.permissions)));
+}
+
+/**
+ * Records the requests that a change of `spec.users` or `spec.auth` makes.
+ * @param named.auth the request names `auth`, so etcd gets it even if the spec had it already
+ */
+export function withAccessRequested(
+  after: TenantRecord,
+  before: TenantRecord,
+  named: { readonly auth?: boolean } = {},
+): TenantRecord {
+  const names = new Set([...Object.keys(before.spec.users), ...Object.keys(after.spec.users)]);
+  const changes = [...names].flatMap((name): [string, UserChange | null][] => {
+    const [old, permissions] = [permissionsOf(before, name), permissionsOf(after, name)];
+    if (permissions === undefined) return [[name, null]];
+    const isSame = old && isSameValue(meaningOfPermissions(old), meaningOfPermissions(permissions));
+    return isSame ? [] : [[name, { permissions }]];
+  });
+  const former = { ...after, spec: { ...after.spec, users: before.spec.users } };
+  const { users } = withUsers(former, Object.fromEntries(changes));
+  const next = { ...after, users };
+  const isSwitched = named.auth || after.spec.auth !== before.spec.auth;
+  return isSwitched ? withState(next, { authRequest: users?.sequence }) : next;
 }
 
 /** These users of the spec were added because of their certificates, and must not replace those that others have made. */
 export const withOffered = (tenant: TenantRecord, names: readonly string[]): TenantRecord =>
   withState(tenant, { offered: remembering(tenant.users?.offered, names) });
 
-export const withWaiting = (tenant: TenantRecord, operationId: string, now: Date): TenantRecord =>
-  withState(tenant, {
-    waiting: [...(tenant.users?.waiting ?? []), { operationId, since: now.toISOString() }],
-  });
+export function withWaiting(tenant: TenantRecord, operationId: string, now: Date): TenantRecord {
+  const { waiting = [], sequence } = tenant.users ?? {};
+  const entry = { operationId, since: now.toISOString(), ...(sequence !== undefined && { sequence }) };
+  return withState(tenant, { waiting: [...waiting, entry] });
+}
 
-export const withoutWaiting = (tenant: TenantRecord, operationIds: readonly string[]): TenantRecord =>
-  withState(tenant, {
-    waiting: (tenant.users?.waiting ?? []).filter(({ operationId }) => !operationIds.includes(operationId)),
-  });
-
-/**
- * Records a nanny's answer. The spec follows what root has done in etcd itself.
- * @param ordered the record from which the order was made
- */
-export function withAnswer(stored: TenantRecord, ordered: TenantRecord, answer: UsersAnswer): TenantRecord {
-  const { auth, authRevision, deleted } = answer;
-  const foreign = answer.foreign.filter((name) => isOffered(stored, name));
-  const dropped = Object.fromEntries([...deleted, ...foreign].map((name) => [name, null]));
-  const hasDropped = Object.keys(dropped).length > 0;
-  const inEtcd = hasDropped ? withUsers(ordered, dropped) : ordered;
-  const names = Object.keys(inEtcd.spec.users);
-
-  let next = hasDropped ? withUsers(stored, dropped) : stored;
-  if (stored.spec.auth === ordered.spec.auth && auth !== stored.spec.auth) next = withSpec(next, { auth });
-  return withState(next, {
-    offered: forgetting(next.users?.offered, names),
-    removed: forgetting(next.users?.removed, foreign),
-    foreign: remembering(next.users?.foreign, foreign),
-    applied: {
-      incarnation: ordered.incarnation.number,
-      digest: digestOf(inEtcd),
-      logins: names.map((name) => loginOf(inEtcd, name)),
-      auth,
-      authRevision,
-    },
-  });
+/** The users of a record whose cluster begins with this tenant's data. What concerned the running cluster stays behind. */
+export function inheritedUsers(state: UsersState | undefined): UsersState | undefined {
+  if (state === undefined) return undefined;
+  const {
+    waiting: _waiting,
+    loss: _loss,
+    openWatches: _watches,
+    checked: _checked,
+    applied,
+    ...kept
+  } = state;
+  return { ...kept, ...(applied && { applied: { ...applied, incarnation: 0 } }) };
 }

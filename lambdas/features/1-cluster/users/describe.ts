@@ -1,6 +1,7 @@
 import { meaningOfUsers, permissionsText, type Users } from '../../../../contracts/spec/users.ts';
 
 const changesShown = 10;
+export const unchangedText = 'users unchanged';
 
 const textsOf = (users: Users) =>
   new Map(meaningOfUsers(users).map((user) => [user.name, permissionsText(user)]));
@@ -20,5 +21,5 @@ export function describeUsersChange(
     return `user ${name} ${old.has(name) ? 'changed' : 'added'} (${text}${password})`;
   });
   const more = changes.length > changesShown ? ` and ${changes.length - changesShown} more changes` : '';
-  return `${changes.slice(0, changesShown).join(', ')}${more}` || 'users unchanged';
+  return `${changes.slice(0, changesShown).join(', ')}${more}` || unchangedText;
 }

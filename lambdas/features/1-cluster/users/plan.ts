@@ -1,3 +1,4 @@
+import { release } from '../../../../contracts/release.ts';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { isServing, statusOf } from '../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
@@ -34,11 +35,16 @@ export function planFirstUsers(
 export function memberForUsers(tenant: TenantRecord, observation: Observation): string | undefined {
   const member = chooseMember(servingVoters(tenant, observation));
   if (member === undefined) return undefined;
-  const { spec, users } = tenant;
-  const { isAuthEnabled, authRevision = 0 } = member;
-  const isSwitched = isAuthEnabled !== undefined && isAuthEnabled !== (spec.auth === 'on');
-  const mayLackUser =
-    Object.keys(spec.users).length > 0 && authRevision > (users?.applied?.authRevision ?? 0);
-  const isDue = !isApplied(tenant) || users?.waiting !== undefined || isSwitched || mayLackUser;
+  const { applied, waiting = [] } = tenant.users ?? {};
+  const { isAuthEnabled, authRevision = 1 } = member;
+  const isSwitched = isAuthEnabled !== undefined && isAuthEnabled !== (tenant.spec.auth === 'on');
+  // An empty cluster has the revision 1. Once the nanny can report the users, they are read even without a change.
+  const isUnreported = applied !== undefined && applied.others === undefined && member.release === release;
+  const hasChanged = isSwitched || authRevision > (applied?.authRevision ?? 1) || isUnreported;
+  const isDue = !isApplied(tenant) || waiting.some(({ outcome }) => outcome === undefined) || hasChanged;
   return isDue ? member.memberName : undefined;
 }
+
+/** Whether operations may have to be ended, or watches closed. */
+export const hasOutcomes = ({ users }: TenantRecord): boolean =>
+  users?.openWatches !== undefined || (users?.waiting?.some(({ outcome }) => outcome !== undefined) ?? false);

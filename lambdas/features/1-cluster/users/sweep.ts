@@ -1,66 +1,127 @@
-// Applies changes of the spec's users to a running cluster, regardless of any other work on the tenant.
+// Applies changes of the users to a running cluster, regardless of any other work on the tenant, and reports the outcomes.
 
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import type { SweepDeps } from '../../../engine/sweep-deps.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
-import { controlPlane } from '../../../model/operation.ts';
+import { controlPlane, type Operation } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
+import type { UsersState } from '../../../model/record/users.ts';
 import { ended } from '../operations/ended.ts';
-import { withoutWaiting } from './changes.ts';
+import { revocationOf, withRevocation } from '../operations/revocation.ts';
+import { hasOutcomes } from './plan.ts';
 import { isApplied } from './state.ts';
 import { applyUsers } from './steps.ts';
+import { withState } from './store.ts';
+import { membersWithOpenWatches } from './watches.ts';
 
 type Deps = Pick<SweepDeps, 'store' | 'nannies' | 'dispatcher' | 'clock' | 'ids' | 'log'>;
+
+type Waiting = NonNullable<UsersState['waiting']>[number];
 
 const againSeconds = 2;
 /** Longer than the API may take between its writes of the record and of the operation. */
 const unannouncedMs = 60_000;
 
-export async function syncUsers(deps: Deps, tenantId: string, member: string): Promise<void> {
+/** @param member through which the users are applied or checked, if that is due */
+export async function syncUsers(deps: Deps, tenantId: string, member: string | undefined): Promise<void> {
+  const known = await deps.store.get(tenantId);
+  const tenant = known && member !== undefined ? await sendOrder(deps, known, member) : known;
+  if (tenant === undefined || !hasOutcomes(tenant)) return;
+  await endOperations(deps, await closeWatches(deps, tenant));
+}
+
+async function sendOrder(
+  deps: Deps,
+  tenant: TenantRecord,
+  member: string,
+): Promise<TenantRecord | undefined> {
   const { store, clock } = deps;
-  const tenant = await store.get(tenantId);
-  if (tenant === undefined) return;
+  const { tenantId } = tenant;
   const outcome = await applyUsers(deps, tenant, member).catch((error: unknown) => {
     if (error instanceof ControlPlaneError) return notYet(error.message);
     throw error;
   });
   if (outcome.notYet !== undefined) {
     deps.log.warn(`etcd's users were not updated: ${outcome.notYet}`, { tenantId });
-    return dispatch(deps, tenant, clock.now(), {
-      kind: 'wanted',
-      controller: 'sweep',
-      seconds: againSeconds,
-    });
+    await dispatch(deps, tenant, clock.now(), { kind: 'wanted', controller: 'sweep', seconds: againSeconds });
+    return tenant;
   }
-  const done = await endOperations(deps, tenant);
-  const { tenant: saved } = await updateTenant(deps, tenant, (stored) => {
-    const next = outcome.mutate?.(stored);
-    return next && withoutWaiting(next, done);
-  });
-  if (outcome.event !== 'none') {
+  const { tenant: saved, saved: isRecorded } = await updateTenant(deps, tenant, (stored) =>
+    outcome.mutate?.(stored),
+  );
+  if (isRecorded && outcome.event !== 'none') {
     const event = { eventId: deps.ids.ulid(), tenantId, at: clock.now().toISOString() };
     await store.appendEvent({ ...event, kind: 'done', requestedBy: controlPlane, message: outcome.message });
   }
-  if (saved === undefined) return;
+  if (saved === undefined) return undefined;
   // The spec may have changed during the call.
-  if (!isApplied(saved)) await dispatch(deps, saved, clock.now(), { kind: 'wanted', controller: 'sweep' });
+  if (!isApplied(saved) || !isRecorded)
+    await dispatch(deps, saved, clock.now(), { kind: 'wanted', controller: 'sweep' });
   // A failover takes the users from the descriptor.
   else if (saved.generation !== tenant.generation || !isApplied(tenant))
     await dispatch(deps, saved, clock.now(), { kind: 'wanted', controller: 'backup' });
+  return saved;
 }
 
-/** @returns the IDs of the operations that no longer wait */
-async function endOperations({ store, clock }: Deps, { tenantId, users }: TenantRecord): Promise<string[]> {
-  const done: string[] = [];
-  for (const { operationId, since } of users?.waiting ?? []) {
-    const operation = await store.getOperation(tenantId, operationId);
-    const now = clock.now();
-    if (operation === undefined && now.getTime() - Date.parse(since) < unannouncedMs) continue;
-    if (operation !== undefined && operation.endedAt === undefined)
-      await store.putOperation(ended(operation, 'succeeded', operation.message, now));
-    done.push(operationId);
+/** Begins the operation that restarts the members, again if an earlier one has failed. */
+async function closeWatches(deps: Deps, known: TenantRecord): Promise<TenantRecord> {
+  const isDue = (tenant: TenantRecord) => membersWithOpenWatches(tenant).length > 0 && !revocationOf(tenant);
+  if (!isDue(known)) return known;
+  const now = deps.clock.now();
+  const operation: Operation = {
+    operationId: deps.ids.ulid(),
+    tenantId: known.tenantId,
+    kind: 'withdraw',
+    state: 'pending',
+    requestedBy: controlPlane,
+    createdAt: now.toISOString(),
+    updatedAt: now.toISOString(),
+    message: 'Closing the watches of users that have lost access',
+    steps: [],
+  };
+  const { tenant = known, saved } = await updateTenant(deps, known, (stored) =>
+    isDue(stored) ? withRevocation(stored, operation, now) : undefined,
+  );
+  if (saved) {
+    await deps.store.putOperation(operation);
+    await dispatch(deps, tenant, now, { kind: 'changed' });
   }
-  return done;
+  return tenant;
+}
+
+const deletedText =
+  'Nothing was changed, because the user has been deleted in etcd. To create it again, state its permissions.';
+
+/** An operation is closed before it leaves the record. */
+async function endOperations(deps: Deps, tenant: TenantRecord): Promise<void> {
+  const { waiting = [], openWatches } = tenant.users ?? {};
+  const isClosing = membersWithOpenWatches(tenant).length > 0 || revocationOf(tenant) !== undefined;
+  const done = new Set<string>();
+  for (const entry of waiting) {
+    const isDue = entry.outcome !== undefined && !(entry.outcome === 'closing' && isClosing);
+    if (isDue && (await endOperation(deps, tenant.tenantId, entry))) done.add(entry.operationId);
+  }
+  if (done.size === 0 && (isClosing || openWatches === undefined)) return;
+  await updateTenant(deps, tenant, (stored) =>
+    withState(stored, {
+      waiting: stored.users?.waiting?.filter(({ operationId }) => !done.has(operationId)),
+      ...(!isClosing && membersWithOpenWatches(stored).length === 0 && { openWatches: undefined }),
+    }),
+  );
+}
+
+/** @returns false if the API may still write the operation's item */
+async function endOperation({ store, clock }: Deps, tenantId: string, entry: Waiting): Promise<boolean> {
+  const operation = await store.getOperation(tenantId, entry.operationId);
+  const now = clock.now();
+  if (operation === undefined) return now.getTime() - Date.parse(entry.since) >= unannouncedMs;
+  if (operation.endedAt !== undefined) return true;
+  await store.putOperation(
+    entry.outcome === 'deleted'
+      ? ended(operation, 'failed', deletedText, now)
+      : ended(operation, 'succeeded', operation.message, now),
+  );
+  return true;
 }

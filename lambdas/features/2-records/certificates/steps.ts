@@ -15,13 +15,14 @@ import type { MemberIn } from '../../../model/record/member.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { restartsEtcd } from '../../../safety/ca.ts';
 import { checkStep } from '../../../safety/check-step.ts';
+import { membersWithOpenWatches, withWatchesClosed } from '../../1-cluster/users/watches.ts';
 import { advanced, bundleOf, membersAuthority, withTrial } from './ca.ts';
 import { revocationListOf } from './revoked.ts';
 
 export interface AuthorityDeps {
   readonly cell: Cell;
   readonly clock: Clock;
-  readonly nannies: Pick<NannyClient, 'status' | 'renew' | 'tryAuthority' | 'revoke'>;
+  readonly nannies: Pick<NannyClient, 'status' | 'renew' | 'tryAuthority' | 'revoke' | 'drain'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
   readonly vault: Pick<KeyVault, 'encrypt'>;
   readonly pki: Pick<CertificateIssuer, 'createAuthority' | 'createControlPlaneLeaf' | 'fingerprint'>;
@@ -116,16 +117,26 @@ export function authorityHandlers(deps: AuthorityDeps) {
       });
     },
 
-    /** Restarts a member's etcd, because connections that are open already may use a revoked certificate. */
+    /** Restarts a member's etcd, because connections that are open already may have access that was taken away. */
     async 'end-connections'(step, { tenant, observation: before }) {
       const list = revocationListOf(tenant.pki);
-      if (list === undefined) return notYet('no certificate is revoked');
       const checked = await recheckSafety(deps, step, tenant, before);
       if (checked.hold) return checked.hold;
       const { member } = checked;
+      const [target, fence] = [{ tenant, ip: member.ip }, fencingTokenOf(tenant)];
+      if (membersWithOpenWatches(tenant).includes(member.name)) {
+        return attempt(async () => {
+          await deps.nannies.drain(target, fence, { seconds: 1 });
+          return {
+            message: `${member.name} has closed its connections, and with them all watches.`,
+            mutate: (stored) =>
+              withRestart(withWatchesClosed(stored, tenant, member.name), member.name, deps.clock.now()),
+          };
+        });
+      }
+      if (list === undefined) return notYet('no certificate is revoked');
       return attempt(async () => {
-        const order = { ...list, endConnections: true };
-        await deps.nannies.revoke({ tenant, ip: member.ip }, fencingTokenOf(tenant), order);
+        await deps.nannies.revoke(target, fence, { ...list, endConnections: true });
         return {
           message: `${member.name} refuses the revoked certificates and has closed its existing connections.`,
           mutate: (stored) => withRestart(stored, member.name, deps.clock.now()),
@@ -176,8 +187,8 @@ async function recheckSafety(
 }
 
 /** Records the restart, so that the member counts as starting, not as unhealthy. */
-function withRestart(stored: TenantRecord, name: string, now: Date): TenantRecord | undefined {
+function withRestart(stored: TenantRecord, name: string, now: Date): TenantRecord {
   const member = stored.members[name];
-  if (member?.state !== 'voting' || member.made === undefined) return undefined;
+  if (member?.state !== 'voting' || member.made === undefined) return stored;
   return withMembers(stored, [{ ...member, made: { ...member.made, swappedAt: now.toISOString() } }]);
 }

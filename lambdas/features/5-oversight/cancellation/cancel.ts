@@ -10,6 +10,7 @@ import { handoverOf } from '../../../model/record/handover.ts';
 import { withoutReplaceRequests } from '../../../model/record/membership.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { needsNoLease } from '../../1-cluster/operations/deferred.ts';
+import { membersWithOpenWatches } from '../../1-cluster/users/watches.ts';
 import { withoutBackupRequest } from '../../2-records/backup/changes.ts';
 import { withoutRotation } from '../../2-records/certificates/changes.ts';
 import { withRestoreFailed } from '../../2-records/restore-source/changes.ts';
@@ -175,7 +176,9 @@ function turnBack(tenant: TenantRecord, operation: Ref, why: string): Ending {
         : refused(twoAuthorities);
     case 'withdraw':
       // The certificates stay revoked.
-      return turned(tenant);
+      return membersWithOpenWatches(tenant).length > 0
+        ? refused('users that have lost access may still have open watches')
+        : turned(tenant);
     default:
       return refused('it ends by itself');
   }

@@ -8,7 +8,7 @@ import { record, requestReconcile } from '../../../api-kit/operations.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { ended } from '../../../features/1-cluster/operations/ended.ts';
-import { withOffered, withRemovalsNoted, withUsers } from '../../../features/1-cluster/users/changes.ts';
+import { withAccessRequested, withOffered, withUsers } from '../../../features/1-cluster/users/changes.ts';
 import {
   isWaiting,
   requireApplicable,
@@ -63,7 +63,7 @@ interface AccessChange {
 
 /** @returns the record to save, and what to add to the description of the change @throws ApiError */
 export function withAccessChange({ before, after, input, holders, operation }: AccessChange, now: Date) {
-  const noted = withRemovalsNoted(after, before.spec.users);
+  const noted = withAccessRequested(after, before);
   const isSwitch = holders !== undefined && before.spec.auth === 'off';
   const { tenant, notes } = isSwitch
     ? withHolders(noted, holders, input.users)
@@ -106,7 +106,9 @@ function withHolders(
     );
 
   const scrapesOnly = (name: string) => missing.every(({ user, noKeys }) => user !== name || noKeys);
-  const added = Object.fromEntries(names.map((name) => [name, scrapesOnly(name) ? {} : allKeys]));
+  const added = Object.fromEntries(
+    names.map((name) => [name, { permissions: scrapesOnly(name) ? {} : allKeys }]),
+  );
   const unknown = [
     ...(spec.clientCas.length > 0 ? ['certificates from your own client CAs'] : []),
     ...(unlistedUntil ? [`certificates that the table has lost, valid until ${unlistedUntil}`] : []),

@@ -11,10 +11,10 @@ import { requireAccepted } from '../../../api-kit/refusals.ts';
 import { credentialsAnswerSchema } from '../../../api-kit/schemas.ts';
 import { announce } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
+import { withRevocation } from '../../../features/1-cluster/operations/revocation.ts';
 import { clientsAuthority } from '../../../features/2-records/certificates/ca.ts';
 import { withFirstCa } from '../../../features/2-records/certificates/changes.ts';
 import { noteExpiries } from '../../../features/2-records/certificates/routes/credentials.ts';
-import { withRevocation } from '../../../features/2-records/certificates/routes/revoke.ts';
 import {
   adoptClients,
   adoptPki,

@@ -76,13 +76,14 @@ import { getTeam, listTeams } from '../../../features/5-oversight/teams/routes.t
 import { listUsage } from '../../../features/5-oversight/usage/routes/list-usage.ts';
 import { exportCa, issueForMove, putArrival, returnCertificates } from './arrival.ts';
 import { dryRun } from './dry-run.ts';
+import { getUsers } from './list-users.ts';
 import { patchSettings, patchTenant } from './patch-tenant.ts';
 import { planTenant } from './plan.ts';
 import { putTenant } from './put-tenant.ts';
 import { getTenant, listTenants } from './read-tenants.ts';
 import { patchStackResources } from './stack-resources.ts';
 import { teamRouteOf } from './team-scoped.ts';
-import { changeUsers, getUsers } from './users.ts';
+import { changeUsers } from './users.ts';
 import { getVersions } from './versions.ts';
 
 /** The OpenAPI document and the resources of IAM policies have this order. */

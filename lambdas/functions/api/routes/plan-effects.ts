@@ -8,9 +8,17 @@ import { plainDnsName } from '../../../../contracts/spec/dns-names.ts';
 import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
 import { allKeys, type Permissions, type Users } from '../../../../contracts/spec/users.ts';
 import { wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
+import {
+  isWithoutLogin,
+  otherAccessOf,
+  passwordOf,
+  requestsOf,
+} from '../../../features/1-cluster/users/state.ts';
+import { closesWatches } from '../../../features/1-cluster/users/watches.ts';
 import { shorteningIn } from '../../../features/2-records/backup/routes/own-backups.ts';
 import { billedOf } from '../../../features/5-oversight/usage/history.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
+import type { UserRequest } from '../../../model/record/users.ts';
 import type { Effect } from './plan-schema.ts';
 
 const maxNamesShown = 10;
@@ -53,11 +61,13 @@ export function effectsOf(
   const shortening = shorteningIn(backups, before, to, now);
   return [
     ...authenticationEffects(tenantId, from, to),
+    ...otherAccessEffects(before, after),
     ...clientCaEffects(from, to),
     ...loses(
       shortening !== undefined,
       `${shortening}. To keep one: nanny backup keep ${tenantId} <backup> --keep 1y`,
     ),
+    ...accessInterruptions(before, after),
     ...interruptions(tenantId, from, to),
     ...priceEffects(priceOf(before), after),
   ];
@@ -99,6 +109,44 @@ function userEffects(from: Users, to: Users): Effect[] {
       `These users are removed, and their clients lose all keys: ${listed(removed, maxNamesShown)}.`,
     ),
     ...removes(narrowed.length > 0, `These users lose access to keys: ${listed(narrowed, maxNamesShown)}.`),
+  ];
+}
+
+/** The requests for users that only `after` has. */
+const newRequests = (before: TenantRecord, after: TenantRecord) =>
+  requestsOf(after).filter(({ sequence }) => sequence > (before.users?.sequence ?? 0));
+
+/** What root has granted is not in the spec. A repeated request takes nothing more away. */
+function otherAccessEffects(before: TenantRecord, after: TenantRecord): Effect[] {
+  const stripped = (requests: readonly UserRequest[]) =>
+    requests.filter(({ writes }) => writes.length === 0 || writes.includes('roles')).map(({ name }) => name);
+  const earlier = stripped(requestsOf(before));
+  const names = stripped(newRequests(before, after)).filter(
+    (name) => !earlier.includes(name) && otherAccessOf(before, name)?.access.length,
+  );
+  return removes(
+    names.length > 0,
+    `These users lose what was granted to them in etcd itself: ${listed(names.sort(), maxNamesShown)}.`,
+  );
+}
+
+function accessInterruptions(before: TenantRecord, after: TenantRecord): Effect[] {
+  const recreated = newRequests(before, after)
+    .map(({ name }) => name)
+    .filter((name) => isWithoutLogin(before, name) && !passwordOf(before, name) && passwordOf(after, name));
+  const restarts =
+    after.spec.members === 1
+      ? 'etcd is restarted, so no client is served for some seconds'
+      : 'the members are restarted one at a time, so all clients reconnect';
+  return [
+    ...interrupts(
+      closesWatches(before, after),
+      `To end the watches that lose access, ${restarts}. Clients with a password log in again.`,
+    ),
+    ...interrupts(
+      recreated.length > 0 && after.spec.auth === 'on',
+      `etcd has to create these users again for their first password, and refuses their clients for up to a second: ${listed(recreated, maxNamesShown)}.`,
+    ),
   ];
 }
 

@@ -51,9 +51,10 @@ export function outcomeOf(
     to: to[field] ?? null,
     ...timeOf(field, after, now),
   }));
-  // The price and the number of expiring snapshots drift without any change.
+  // The price and the number of expiring snapshots drift without any change. Interruptions follow from the changes, or
+  // from a password, which a plan does not know.
   const lasting = effects.flatMap(({ code, message }) =>
-    code === 'raises-price' ? [] : [code === 'loses-data' ? code : message],
+    code === 'raises-price' || code === 'interrupts-clients' ? [] : [code === 'loses-data' ? code : message],
   );
   return { changes, effects, ifPlan: hashOf([before.id, changes.map(essenceOf), lasting]), isNew: false };
 }
@@ -82,14 +83,15 @@ function essenceOf({ field, from, to }: FieldChange): unknown {
  */
 export function requirePlanned(tenantId: string, outcome: Outcome, ifPlan: string | undefined): void {
   const { changes, effects, isNew } = outcome;
-  if (ifPlan === undefined || ifPlan === outcome.ifPlan || (changes.length === 0 && !isNew)) return;
+  const grave = effects.filter(({ needsConfirmation }) => needsConfirmation).map(({ message }) => message);
+  if (ifPlan === undefined || ifPlan === outcome.ifPlan || (changes.length + grave.length === 0 && !isNew))
+    return;
   if (ifPlan !== 'harmless') {
     throw new ApiError(
       'plan-changed',
       `Tenant "${tenantId}" has changed since the plan was made, and this request would now have other effects. Nothing was changed. Plan the change again.`,
     );
   }
-  const grave = effects.filter(({ needsConfirmation }) => needsConfirmation).map(({ message }) => message);
   if (grave.length > 0)
     throw new ApiError(
       'needs-confirmation',

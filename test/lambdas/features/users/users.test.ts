@@ -1,32 +1,10 @@
 import { hashSync } from 'bcryptjs';
 import { describe, expect, test } from 'vitest';
-import { orderFor } from '../../../../lambdas/features/1-cluster/users/state.ts';
+import { orderFor } from '../../../../lambdas/features/1-cluster/users/order.ts';
 import { applyUsers } from '../../../../node-image/src/admin/users.ts';
 import { request } from '../../../fakes/certificate-requests.ts';
 import { FakeAuthStore } from '../../../fakes/fake-auth-store.ts';
-import { createWorld } from '../../api/world.ts';
-
-const path = '/v1/tenants/acme';
-const passwordHash = hashSync('secret', 4);
-
-async function tenantWith(spec = {}) {
-  const world = createWorld();
-  await world.send('PUT', path, { spec });
-  await world.finishCreation('acme');
-  const change = async (route: string, body: object) => {
-    const answer = await world.send('PATCH', `${path}${route}`, body);
-    await world.sweepUsers();
-    return answer;
-  };
-  return {
-    world,
-    etcd: world.etcdOf('acme'),
-    issue: (user: string, more = {}) => world.send('POST', `${path}/credentials`, { user, ...more }),
-    setUsers: (users: object) => change('/users', { users }),
-    setSpec: (wanted: object) => change('', { spec: wanted }),
-    spec: async () => (await world.send('GET', path)).body.spec,
-  };
-}
+import { passwordHash, path, tenantWith } from './support.ts';
 
 describe('a certificate', () => {
   test('creates its user with all keys, or with the permissions of the request', async () => {
@@ -173,47 +151,23 @@ describe('a change of the users', () => {
     const order = orderFor(await world.store.get('acme'));
     const resultAfter = async (calls: number) => {
       const etcd = new FakeAuthStore();
-      await applyUsers(etcd, { ...before, mode: 'first', auth: 'on' });
+      const users = before.users.map((user) => ({ ...user, writes: ['permissions'] }));
+      await applyUsers(etcd, { mode: 'change', users, auth: 'on' });
       let left = calls;
       const call = (...args) => (left-- > 0 ? etcd.call(...args) : Promise.reject(new Error('interrupted')));
-      await applyUsers({ call, storedHashOf: (name) => etcd.storedHashOf(name) }, order).catch(() => {});
+      await applyUsers({ call, stored: () => etcd.stored() }, order).catch(() => {});
       await applyUsers(etcd, order);
-      return [etcd.users, etcd.roles];
+      return ['app', 'new'].map((name) => [
+        etcd.permissionsOf(name),
+        etcd.users.has('old'),
+        etcd.users.get('app'),
+      ]);
     };
     const whole = await resultAfter(Number.POSITIVE_INFINITY);
     for (let calls = 0; calls < 25; calls++)
       expect(await resultAfter(calls), `${calls} calls`).toEqual(whole);
     expect((await setUsers({ old: null })).status).toBe(202);
   });
-});
-
-describe('what root does in etcd', () => {
-  test('a deleted user leaves the spec, and a later change does not bring it back', async () => {
-    const { etcd, setUsers, spec } = await tenantWith({ users: { app: { write: [''] } } });
-    await etcd.call('userDelete', { name: 'app' });
-    await setUsers({ other: {} });
-    expect([etcd.users.has('app'), (await spec()).users]).toEqual([false, { other: {} }]);
-  });
-
-  test('authentication that was enabled by hand stays on, and the spec follows', async () => {
-    const { world, etcd, setUsers, spec } = await tenantWith({ auth: 'off' });
-    etcd.isEnabled = true;
-    await setUsers({ app: {} });
-    await world.syncUsersOf('acme');
-    expect([etcd.isEnabled, (await spec()).auth]).toEqual([true, 'on']);
-  });
-});
-
-test('a new cluster gets the newest users, whatever the age of its data', async () => {
-  const { world, etcd, setUsers } = await tenantWith({
-    users: { leaver: { write: [''] }, app: { write: [''] } },
-  });
-  const restored = new FakeAuthStore();
-  await applyUsers(restored, { ...orderFor(await world.store.get('acme')), mode: 'first' });
-  await setUsers({ leaver: null, app: { read: ['/a'] }, newer: { passwordHash } });
-  const tenant = await world.store.get('acme');
-  await applyUsers(restored, orderFor({ ...tenant, incarnation: { ...tenant.incarnation, number: 2 } }));
-  expect([restored.isEnabled, restored.users, restored.roles]).toEqual([true, etcd.users, etcd.roles]);
 });
 
 describe('turning authentication on', () => {

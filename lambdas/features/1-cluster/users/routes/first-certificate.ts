@@ -63,7 +63,7 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
   const held = permissionsOf(tenant, user);
   if (held === undefined) {
     refuseProblems(permissionProblems('permissions', permissions ?? {}));
-    const added = withUsers(tenant, { [user]: { ...(permissions ?? allKeys), passwordHash } });
+    const added = withUsers(tenant, { [user]: { permissions: permissions ?? allKeys, passwordHash } });
     return requireApplicable(withOffered(added, [user]));
   }
   const set = `nanny user set ${tenantId} ${user}`;
@@ -79,7 +79,7 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
       'conflict',
       `User "${user}" has another password. Give that one with --password-file, or replace it: ${set} --password-file <file>`,
     );
-  return requireApplicable(withUsers(tenant, { [user]: { ...held, passwordHash } }));
+  return requireApplicable(withUsers(tenant, { [user]: { passwordHash } }));
 }
 
 /** Why this request neither creates nor checks the user. */

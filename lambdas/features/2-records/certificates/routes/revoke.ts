@@ -12,17 +12,14 @@ import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
 import { tenantAnswerSchema } from '../../../../api-kit/schemas.ts';
-import { announce, refOf, withOperation } from '../../../../api-kit/start-operation.ts';
+import { announce, refOf } from '../../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
-import { hasActivity } from '../../../../engine/activity-of.ts';
-import { showsHealth } from '../../../../engine/phase.ts';
 import type { Operation } from '../../../../model/operation.ts';
 import { maxRevoked, type Pki } from '../../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { isOf } from '../../../../model/tenant-identity.ts';
-import { callersOf } from '../../../1-cluster/operations/callers.ts';
-import { addDeferred, deferredOf } from '../../../1-cluster/operations/deferred.ts';
 import { ended } from '../../../1-cluster/operations/ended.ts';
+import { revocationOf, withRevocation } from '../../../1-cluster/operations/revocation.ts';
 import { readNewerDescriptor } from '../../backup/steps/newer-descriptor.ts';
 import { isUnlisted } from '../old-clients.ts';
 import { type Revocation, withRevoked, withRevokedOf } from '../revoked.ts';
@@ -111,7 +108,7 @@ export const revokeCredentials = endpoint({
         const own = requireSpace(newest, withRevoked(pkiOf(newest), clients, now));
         const pki = withRevokedOf(own, newer?.tenant.pki, now);
         // With nothing to add, a new operation is needed only if the last one did not succeed and none is in progress.
-        if (pki === newest.pki && (!isUnfinished || refIn(newest))) return undefined;
+        if (pki === newest.pki && (!isUnfinished || revocationOf(newest))) return undefined;
         return withRevocation({ ...newest, pki }, operation, now);
       });
     const saved = await revoke(first);
@@ -119,7 +116,7 @@ export const revokeCredentials = endpoint({
     const clients = withSameKeys(first, await clientsOf(deps, known), pkiOf(known));
     const { tenant, changed } =
       clients.length > first.length ? { ...(await revoke(clients)), changed: true } : saved;
-    const ref = refIn(tenant);
+    const ref = revocationOf(tenant);
     const expiries = changed && tenant.expiries ? await noteExpiries(deps, tenant) : tenant.expiries;
     const answer = async (status: 200 | 202, shown: Operation) => ({
       status,
@@ -146,9 +143,6 @@ export const revokeCredentials = endpoint({
   },
 });
 
-const refIn = (tenant: TenantRecord) =>
-  tenant.operation?.kind === 'withdraw' ? tenant.operation : deferredOf(tenant, 'withdraw');
-
 /** The list alone does not show that members enforce it: its operation may have failed, or been cancelled or forgotten. */
 async function hasUnfinishedRevocation({ deps }: Context, tenant: TenantRecord): Promise<boolean> {
   const { items } = await deps.store.listOperations(tenant.tenantId, { limit: 100 });
@@ -168,18 +162,6 @@ function requireSpace(tenant: TenantRecord, pki: Pki | 'full'): Pki {
     'conflict',
     `At most ${maxRevoked} certificates of a tenant can be revoked at a time. To revoke all of them: nanny cert rotate-ca ${tenant.tenantId} --retire-old-now`,
   );
-}
-
-/**
- * One operation covers all revocations that arrive before it ends. It is deferred while another operation changes the
- * cluster.
- */
-export function withRevocation(tenant: TenantRecord, operation: Operation, now: Date): TenantRecord {
-  if (refIn(tenant)) return tenant;
-  const isFree = showsHealth(tenant) || hasActivity(tenant, 'hibernated');
-  if (isFree && tenant.operation === undefined) return withOperation(tenant, operation, now);
-  const { operationId, kind } = operation;
-  return addDeferred(tenant, { operationId, kind, since: now.toISOString(), callers: callersOf(operation) });
 }
 
 /** @throws ApiError, InvalidRequestError if there is no such certificate */

@@ -1,6 +1,6 @@
 // Ends the connections that use revoked client certificates. A member refuses new connections as soon as it has the
 // revocation list (certificates/sweep.ts). etcd never rechecks open connections, however, so each etcd is restarted once.
-// The leader is restarted last, after a leadership transfer.
+// The leader is restarted last, after a leadership transfer. The same restarts end the watches of users that have lost access.
 
 import { hasActivity } from '../../../../engine/activity-of.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
@@ -13,6 +13,7 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { waitForDns } from '../../../1-cluster/dns/plan/records.ts';
 import { beginOperation, endOperation } from '../../../1-cluster/operations/plan.ts';
 import { describeVoters, quorumView, type Voter } from '../../../1-cluster/quorum/quorum-view.ts';
+import { membersWithOpenWatches } from '../../../1-cluster/users/watches.ts';
 import { revocationEnforcementOf } from '../../../2-records/certificates/observe.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
@@ -34,7 +35,10 @@ export function revoke(
   }
   if (tenant.operation?.cancelled !== undefined) return endOperation(tenant);
   const view = quorumView(tenant, observation, now);
-  const toRestart = view.voters.filter((voter) => mayServeRevoked(voter, tenant, observation));
+  const watched = membersWithOpenWatches(tenant);
+  const toRestart = view.voters.filter(
+    (voter) => watched.includes(voter.name) || mayServeRevoked(voter, tenant, observation),
+  );
   // A learner serves reads too. It restarts once it votes.
   const learners = membersIn(tenant, 'learner').map(({ name }) => name);
   if (toRestart.length === 0 && learners.length === 0 && view.healthy.length === view.voters.length) {
@@ -43,7 +47,9 @@ export function revoke(
       waitUntilSaved(tenant, observation, now) ??
       endOperation(
         tenant,
-        'Done: every member refuses the revoked certificates, and existing connections that used them are closed.',
+        tenant.pki?.revoked === undefined
+          ? 'Done: the watches of users that have lost access are closed.'
+          : 'Done: every member refuses the revoked certificates, and existing connections that used them are closed.',
       )
     );
   }

@@ -1,0 +1,84 @@
+import { hashSync } from 'bcryptjs';
+import { describe, expect, test } from 'vitest';
+import { apiOver } from '../../api/over-world.ts';
+import { created, settled, stepsOf } from '../membership/support.ts';
+import { passwordHash, path, tenantWith } from './support.ts';
+
+describe('the members are restarted, as the effects say,', () => {
+  const app = { write: ['/app/'], read: ['/shared/'] };
+
+  test.each([
+    ['for a removal', { app: null }, true],
+    ['for a narrower prefix', { app: { ...app, read: ['/shared/a'] } }, true],
+    ['for a replaced password', { app: { ...app, passwordHash: hashSync('other', 4) } }, true],
+    ['not for a wider prefix', { app: { ...app, read: ['/s'] } }, false],
+    ['not if the user may still read what it wrote', { app: { read: ['/app/', '/shared/'] } }, false],
+    ['not for a new user', { other: app }, false],
+    ['not for the removal of a user without keys', { scraper: null }, false],
+  ])('%s', async (_, users, restarts) => {
+    const { world, setUsers } = await tenantWith();
+    await setUsers({ app: { ...app, passwordHash }, scraper: { read: [] } });
+    const { effects } = (await setUsers(users)).body;
+    expect(world.restarted).toHaveLength(Number(restarts));
+    expect(effects.some(({ code }) => code === 'interrupts-clients')).toBe(restarts);
+  });
+
+  test.each([
+    ['when authentication begins to restrict a user', { read: ['/a'] }, true],
+    ['not when it restricts nobody', { write: [''] }, false],
+  ])('%s', async (_, user, restarts) => {
+    const { world, setSpec } = await tenantWith({ auth: 'off', users: { app: user } });
+    const { effects } = (await setSpec({ auth: 'on' })).body;
+    expect(world.restarted).toHaveLength(Number(restarts));
+    expect(effects.some(({ code }) => code === 'interrupts-clients')).toBe(restarts);
+  });
+});
+
+test('a role that root has just granted is taken away with its watches', async () => {
+  const { world, etcd, setUsers } = await tenantWith({ users: { app: { write: ['/app/'] } } });
+  await etcd.call('userGrantRole', { user: 'app', role: 'root' });
+  await setUsers({ app: { write: ['/app/'] } });
+  expect(world.restarted).toEqual(['acme']);
+  expect((await world.send('GET', path)).body.spec.users).toEqual({ app: { write: ['/app/'] } });
+});
+
+describe('a removal', () => {
+  async function scene(members = 3) {
+    const world = await created({}, { members, auth: 'on', users: { app: { write: ['/app/'] } } });
+    await world.settle(20 * 60);
+    const api = await apiOver(world);
+    const restarts = async () =>
+      (await stepsOf(world, 'withdraw')).filter((step) => step === 'end-connections').length;
+    return { world, api, restarts, remove: () => api.ask('PATCH', '/users', { users: { app: null } }) };
+  }
+
+  test.each([1, 3])(
+    'succeeds when each of %i members has been restarted, and leaves the tenant idle',
+    async (members) => {
+      const { world, api, restarts, remove } = await scene(members);
+      expect((await api.ended(await remove(), 60)).state).toBe('succeeded');
+      expect([await restarts(), (await world.store.get('acme')).operation]).toEqual([members, undefined]);
+      expect(await settled(world)).toEqual([]);
+      expect((await world.store.get('acme')).users).not.toHaveProperty('openWatches');
+    },
+  );
+
+  test('that is repeated meanwhile waits for the restarts too, which cannot be cancelled', async () => {
+    const { world, api, restarts, remove } = await scene();
+    await remove();
+    await world.until(async () => (await restarts()) === 1, 60);
+    const { operation } = await world.store.get('acme');
+    expect((await api.send('POST', `/operations/${operation.operationId}/cancel`, {})).status).toBe(409);
+    expect((await api.ended(await remove())).state).toBe('succeeded');
+    expect(await restarts()).toBeGreaterThanOrEqual(3);
+  });
+
+  test('during a scale reaches etcd at once, and succeeds after the restarts that follow it', async () => {
+    const { world, api, restarts, remove } = await scene();
+    const scale = await api.ask('PATCH', '', { spec: { members: 5 } });
+    const removal = await remove();
+    expect(await world.until(async () => (await api.send('GET', '/users')).body.isApplied, 10)).toBe(true);
+    expect((await api.ended(removal)).state).toBe('succeeded');
+    expect([(await api.operation(scale)).state, (await restarts()) >= 3]).toEqual(['succeeded', true]);
+  });
+});
