@@ -17,7 +17,7 @@ export function Settings({ tenant }: { readonly tenant: TenantDocument }) {
     minMs: 2_000,
     maxMs: 15_000,
   });
-  // biome-ignore lint/correctness/useExhaustiveDependencies: each change of the users raises the generation
+  // Each change of the users raises the generation.
   useEffect(refresh, [generation]);
   const sections = settingSections(tenant, users, pricing && describeSizes(pricing, members).labels[size]);
   return (
