@@ -24,6 +24,7 @@ const proxiedRoutes = [
   'listAvailability',
   'getLogs',
   'getMemberMetrics',
+  'getRefusedClients',
   'listCredentials',
   'getUsers',
   'changeUsers',

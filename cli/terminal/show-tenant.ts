@@ -125,6 +125,7 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
     ...waitingLines(tenant, now),
     ...outdatedLines(tenant),
     ...(kill ? [`Memory      ${kill.member}, ${relativeTime(kill.at, now)}: ${kill.reason}`] : []),
+    ...refusedLines(tenant, now),
     ...nextStepLines(tenant, now),
   );
   if (tenant.members.length > 0) {
@@ -166,6 +167,9 @@ function readyLine(tenant: TenantDocument): string {
   const { status, message } = readinessOf(tenant);
   return `Ready       ${readinessText(tenant)}${status === 'True' ? '' : `: ${message}`}`;
 }
+
+const refusedLines = ({ refusedClients = [] }: TenantDocument, now: Date): string[] =>
+  refusedClients.map(({ at, message }) => `Refused     ${relativeTime(at, now)}: ${message}`);
 
 const urgencies = { now: '', soon: ' (soon)', optional: ' (optional)' };
 

@@ -213,6 +213,10 @@ export interface Calls {
     input: { tenantId: string; query?: { since?: string; cursor?: string; ifId?: string } };
     output: Schemas['SlowRequestPage'];
   };
+  getRefusedClients: {
+    input: { tenantId: string; query?: { ifId?: string } };
+    output: Schemas['GetRefusedClientsResponse'];
+  };
   recordUndo: {
     input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['UndoRequest']> };
     output: Schemas['UndoEvent'];
@@ -1325,6 +1329,18 @@ export interface Schemas {
       at: string;
       reason: string;
     } | null;
+    refusedClients?: Array<{
+      reason: "revoked" | "expired" | "unknown-ca" | "no-certificate" | "wrong-password" | "invalid-token" | "no-user" | "unknown-user" | "write-denied" | "read-denied";
+      at: string;
+      user?: string;
+      address?: string;
+      serialNumber?: string;
+      message: string;
+    }>;
+    largeLease?: {
+      id: string;
+      keys: number;
+    };
     sizeAdvice: {
       at: string;
       recommended: "micro" | "mini" | "small" | "medium" | "large" | "xlarge" | "2xlarge" | "4xlarge" | null;
@@ -1338,7 +1354,7 @@ export interface Schemas {
       until?: string;
     } | null;
     nextSteps: Array<{
-      code: "approve" | "skip-disks" | "migrate" | "delete" | "start-failure" | "wake" | "condition" | "resume" | "blocked" | "test-clients" | "finish-rotation" | "patch" | "acknowledge" | "renew" | "unobserved" | "alarms" | "no-repair";
+      code: "approve" | "skip-disks" | "migrate" | "delete" | "start-failure" | "wake" | "condition" | "resume" | "blocked" | "test-clients" | "finish-rotation" | "patch" | "acknowledge" | "renew" | "unobserved" | "alarms" | "no-repair" | "large-lease";
       urgency: "now" | "soon" | "optional";
       title: string;
       text: string;
@@ -2436,6 +2452,16 @@ export interface Schemas {
       responseBytes: number;
     }>;
     cursor?: string;
+  };
+  GetRefusedClientsResponse: {
+    refusedClients: Array<{
+      reason: "revoked" | "expired" | "unknown-ca" | "no-certificate" | "wrong-password" | "invalid-token" | "no-user" | "unknown-user" | "write-denied" | "read-denied";
+      at: string;
+      user?: string;
+      address?: string;
+      serialNumber?: string;
+      message: string;
+    }>;
   };
   UndoEvent: {
     message: string;

@@ -66,6 +66,7 @@ export const shapes: Readonly<Record<keyof Calls, Shape>> = {
   downloadLife: {"method":"POST","path":"/v1/lives/{tenantId}/{lifeId}/credentials/download","query":["ifId"],"body":["to","acceptSuspect"]},
   readData: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data","query":["asOf","ifId"],"body":["purpose","points","acceptSuspect","untilRevision"]},
   listSlowRequests: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data/slow-requests","query":["since","cursor","ifId"],"items":"items"},
+  getRefusedClients: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data/refused-clients","query":["ifId"]},
   recordUndo: {"method":"POST","path":"/v1/tenants/{tenantId}/undo","query":["ifId"],"body":["state","to","asOf","keys","done"]},
   getUsers: {"method":"GET","path":"/v1/tenants/{tenantId}/users","query":["ifId"]},
   changeUsers: {"method":"PATCH","path":"/v1/tenants/{tenantId}/users","query":["ifPlan","ifId"],"body":["users"]},

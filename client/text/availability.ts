@@ -30,6 +30,7 @@ export const lengthText = (seconds: number): string => (seconds === 0 ? 'none' :
 
 const causes: Readonly<Record<string, string>> = {
   QuorumLost: 'Quorum lost',
+  Stalled: 'Stalled by writes',
   DataDiffers: "Members' data differs",
   NameUnresolved: 'DNS name unresolved',
   Starting: 'Cluster starting',

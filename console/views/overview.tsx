@@ -15,6 +15,7 @@ import { AboutContext } from './dialog.tsx';
 import { Icon } from './icon.tsx';
 import { Operations } from './operations.tsx';
 import { Code, Panel, When } from './parts.tsx';
+import { RefusedClients } from './refused-clients.tsx';
 import { Answers } from './summary.tsx';
 import { RecentEvents } from './timeline.tsx';
 
@@ -35,6 +36,7 @@ export function Overview({ details, isOutdated, now, onChanged }: OverviewProps)
       <div class="stack">
         <Zones tenant={tenant} now={now} />
         <Conditions conditions={summary.conditions} now={now} />
+        <RefusedClients tenant={tenant} now={now} />
         {about?.isLocal && <Chaos tenant={tenant} onChanged={onChanged} />}
         <Operations {...details} now={now} />
       </div>

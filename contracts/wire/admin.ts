@@ -1,8 +1,10 @@
 import * as z from 'zod';
 import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../spec/names.ts';
 import { revocationListSchema } from './certificates.ts';
+import { largeLeaseSchema } from './large-lease.ts';
 import { probesSchema } from './probes.ts';
 import { sealSchema } from './recovery.ts';
+import { refusedClientSchema } from './refused-clients.ts';
 import { periodSchema, streamGapSchema } from './stream-gap.ts';
 
 /**
@@ -235,6 +237,10 @@ export const nannyStatusSchema = z.strictObject({
    * Switching it on does not raise `authRevision` (`AuthEnable` in server/auth/store.go). Absent while etcd does not run.
    */
   isAuthEnabled: z.boolean().optional(),
+  /** Newest first. Absent if there are none. */
+  refusedClients: z.array(refusedClientSchema).optional(),
+  /** Only the leader looks for one, and only while authentication is on. */
+  largeLease: largeLeaseSchema.optional(),
   /** The revision of the last compaction, 0 before the first. */
   compactRevision: z.int().optional(),
   /**

@@ -3,6 +3,7 @@
 import { oneLine } from '../../contracts/api/plain-text.ts';
 import { shellWord } from '../../contracts/api/shell-word.ts';
 import { type ActivityName, activities } from '../engine/activities.ts';
+import { describeLargeLease } from '../features/1-cluster/health/clients.ts';
 import { listed } from '../features/2-records/certificates/ca.ts';
 import type { Operation } from '../model/operation.ts';
 import type { ConditionType } from '../model/record/condition.ts';
@@ -29,6 +30,7 @@ export function nextStepsOf(tenant: TenantState, operations: readonly Operation[
     ...ofMigration(tenant),
     ...ofDeparture(tenant),
     ...ofLifecycle(tenant),
+    ...ofLoad(tenant),
     ...ofConditions(tenant),
     ...ofPause(tenant),
     ...ofBlockedWork(tenant, operations),
@@ -143,6 +145,34 @@ function* ofLifecycle({
         command: `nanny wake ${tenantId}`,
       },
     );
+}
+
+/** No repair ends a stall. A large lease is harmless as long as only root uses it, or its puts are rare. */
+function* ofLoad(tenant: TenantState): Generator<NextStep> {
+  const { tenantId, largeLease, conditions } = tenant;
+  const isStalled = isDown(tenant) && readyOf(tenant)?.reason === 'Stalled';
+  if (largeLease) {
+    const isSlow = conditions.some(({ type, status }) => type === 'MembersResponsive' && status === 'False');
+    const remedy =
+      'Have its client use several leases with at most 1,000 keys each. If the tenant is slow or stalled, stop that client first. Its keys show which client it is.';
+    yield step(
+      'large-lease',
+      isStalled || isSlow ? 'now' : 'optional',
+      'Spread the keys over more leases',
+      `${describeLargeLease(largeLease)}\n${remedy}`,
+      {
+        subject: largeLease.id,
+        command: `nanny etcdctl ${tenantId} -- lease timetolive --keys ${shellWord(largeLease.id)}`,
+      },
+    );
+  } else if (isStalled) {
+    const text =
+      'Clients write more than the members can apply. No member is replaced, because that would not help.';
+    yield step('condition', 'now', 'Reduce the writes', text, {
+      command: `nanny top ${tenantId}`,
+      runbooks: ['not-writable'],
+    });
+  }
 }
 
 /** The failing conditions that no repair is certain to end. */

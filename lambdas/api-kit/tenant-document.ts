@@ -15,6 +15,7 @@ import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
 import { activityOf, hasActivity, hasMoved } from '../engine/activity-of.ts';
 import { conditionsNow } from '../engine/age.ts';
+import { clientsDocument, clientsDocumentSchema } from '../features/1-cluster/health/clients.ts';
 import { lossDocument, lossDocumentSchema, lossesOf } from '../features/1-cluster/health/losses.ts';
 import { readyOf } from '../features/1-cluster/health/outage.ts';
 import { type Deferred, opensFor, shownOf, wantedSpec } from '../features/1-cluster/operations/deferred.ts';
@@ -101,6 +102,7 @@ export const nextStepSchema = z.strictObject({
   code: z.enum([
     'approve', 'skip-disks', 'migrate', 'delete', 'start-failure', 'wake', 'condition', 'resume', 'blocked',
     'test-clients', 'finish-rotation', 'patch', 'acknowledge', 'renew', 'unobserved', 'alarms', 'no-repair',
+    'large-lease',
   ]),
   /** `soon` can wait until a repair has ended. With only `optional` steps, the tenant needs no attention. */
   urgency: z.enum(['now', 'soon', 'optional']),
@@ -108,7 +110,7 @@ export const nextStepSchema = z.strictObject({
   text: z.string(),
   /** The command of the CLI that takes the step, quoted for a shell. */
   command: z.string().optional(),
-  /** The ID of the question, offer, loss or certificate, or the name of the member. */
+  /** The ID of the question, offer, loss, certificate or lease, or the name of the member. */
   subject: z.string().optional(),
   /** The condition that `text` explains. */
   condition: conditionSchema.shape.type.optional(),
@@ -230,6 +232,7 @@ export const tenantDocumentSchema = z.strictObject({
   losses: z.array(lossDocumentSchema),
   /** The last member that was killed for lack of memory; null if there was none in the last week. */
   memoryKill: memoryKillSchema.nullable(),
+  ...clientsDocumentSchema.shape,
   /** The recommended size as of `at`; null until the first query. It is applied only if `spec.autoscale` is set. */
   sizeAdvice: z
     .strictObject({
@@ -453,6 +456,7 @@ export function tenantDocument(
     expiring: expiringOf(tenant, now),
     losses: lossesOf(tenant).map(lossDocument),
     memoryKill: recentMemoryKill(tenant.health?.memoryKill, now),
+    ...clientsDocument(tenant, now),
     sizeAdvice: tenant.sizing
       ? {
           at: tenant.sizing.at,

@@ -121,6 +121,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'kubernetes-undo-api': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-jobs': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-random': { features: ['kubernetes', 'insights'] },
+  'large-lease': { features: ['health', 'quorum', 'slowness', 'nanny'], alone: true },
   limits: { features: ['health', 'local-cloud'] },
   maintenance: {
     features: ['nanny', 'consistency', 'space', 'membership', 'handover'],
@@ -172,6 +173,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   prometheus: { features: ['connection', 'monitoring'] },
   'raft-log': { features: ['nanny'], alone: true },
   rebuild: { features: ['rebuild'] },
+  'refused-clients': { features: ['health', 'insights', 'nanny', 'console'] },
   'released-state': {
     features: ['deployment'],
     busy: true,

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import { Option } from 'commander';
 import type { TenantDocument } from '../../../client/api/documents.ts';
+import { refusedClientsWithKeys } from '../../../client/text/refused-clients.ts';
 import { exportHelp, printExport } from '../../apply/export.ts';
 import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
@@ -20,6 +22,15 @@ export function defineGet(define: Define): void {
       const api = await context.api();
       const read = () => api.call('getTenant', { tenantId });
       if (isExport) return printExport(context, [await read()]);
+      let [refused, detailed]: TenantDocument['refusedClients'][] = [];
+      // The keys come from the members' logs, which are too expensive to read on every poll.
+      const readWithKeys = async (): Promise<TenantDocument> => {
+        const tenant = await read();
+        if (!isDeepStrictEqual(tenant.refusedClients, refused))
+          detailed = await refusedClientsWithKeys(api, tenant);
+        refused = tenant.refusedClients;
+        return refused && detailed ? { ...tenant, refusedClients: detailed } : tenant;
+      };
       let last = '';
       const show = (tenant: TenantDocument): void => {
         // Every reconcile updates `seenAt`, which by itself is not worth printing.
@@ -29,8 +40,8 @@ export function defineGet(define: Define): void {
         last = now;
         context.print(tenant, () => tenantLines(tenant, context.world.now()));
       };
-      show(await read());
-      if (watch) await poll(context, read, show);
+      show(await readWithKeys());
+      if (watch) await poll(context, readWithKeys, show);
     },
   );
 }

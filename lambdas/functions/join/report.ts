@@ -8,6 +8,7 @@ import { activityOf, hasActivity } from '../../engine/activity-of.ts';
 import { dispatch } from '../../engine/dispatch.ts';
 import { awaitsFirstCluster } from '../../engine/phase.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
+import { withClientsSeen } from '../../features/1-cluster/health/clients.ts';
 import { crashPauseMs } from '../../features/1-cluster/quorum/failing.ts';
 import { withUnhealthySince } from '../../features/1-cluster/quorum/health-problem.ts';
 import { hasFailed, seenIn } from '../../features/1-cluster/quorum/member-health.ts';
@@ -72,7 +73,8 @@ async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyS
     exitMessage = describeExit(stored, status);
     const seen = withSeen(stored, status, deps);
     const withUsers = withUsersSeen(seen ?? stored, newestUsers(stored, [status]));
-    return withUsers === stored ? seen : withUsers;
+    const next = withClientsSeen(withUsers, [status], deps.clock.now());
+    return next === stored ? seen : next;
   });
   // Nothing repairs these tenants, and the delete function watches the tasks itself.
   if (tenant === undefined || hasActivity(tenant, 'deleting', 'moved', 'vacating')) return;

@@ -12,7 +12,7 @@ export const conditionInfos = {
     whenTrue:
       'The tenant is available: its DNS name resolves to a member that has just served a linearizable read and to none whose data is disputed, and no etcd alarm blocks writes.',
     whenFalse:
-      'Clients cannot write, or the data of the members differs. The reason is `QuorumLost`, `AlarmRaised`, `DataDiffers` or `NameUnresolved`, or for a planned outage `Creating`, `Starting`, `Stopped`, `Hibernated` or `Deleting`, or in a migration `AwaitingCutover`, `SourceFenced` or `Moved`. See [not-writable](../runbooks/not-writable.md).',
+      'Clients cannot write, or the data of the members differs. The reason is `QuorumLost`, `Stalled`, `AlarmRaised`, `DataDiffers` or `NameUnresolved`, or for a planned outage `Creating`, `Starting`, `Stopped`, `Hibernated` or `Deleting`, or in a migration `AwaitingCutover`, `SourceFenced` or `Moved`. See [not-writable](../runbooks/not-writable.md).',
   },
   AllMembersHealthy: {
     whenTrue: 'The cluster has all the members that the spec asks for, and each is healthy.',

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { discardedSchema } from '../../../contracts/api/restore/discarded.ts';
-import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
+import { largeLeaseSchema } from '../../../contracts/wire/large-lease.ts';
+import { refusedClientSchema } from '../../../contracts/wire/refused-clients.ts';
 import { writerOf } from '../part.ts';
 import { type MemoryKill, memoryKillSchema } from './memory-kill.ts';
 
@@ -26,6 +28,12 @@ export const healthSchema = z.strictObject({
   unconfirmedSince: isoTimeSchema.optional(),
   /** The last member that was killed for lack of memory. */
   memoryKill: memoryKillSchema.optional(),
+  /** When a health check last found each member stalled (quorum/stall.ts), until the member is healthy again. */
+  stalledAt: z.record(memberNameSchema, isoTimeSchema).optional(),
+  /** As the leader has last reported it. */
+  largeLease: largeLeaseSchema.optional(),
+  /** Newest first. Expired entries stay until the next health check. */
+  refusedClients: z.array(refusedClientSchema).optional(),
   /** The losses that no operator has acknowledged yet, oldest first. */
   losses: z.array(writeLossSchema).max(mostLosses).optional(),
 });

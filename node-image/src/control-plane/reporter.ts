@@ -45,6 +45,8 @@ export function reportKey(status: NannyStatus, signals: readonly string[] = []):
     status.sealed?.id,
     status.authRevision,
     status.isAuthEnabled,
+    status.refusedClients,
+    status.largeLease,
     status.maintenance,
     status.outOfService,
     status.quarantined,

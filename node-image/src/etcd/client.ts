@@ -1,5 +1,5 @@
 import type { ConnectionOptions as TlsOptions } from 'node:tls';
-import type { Message } from '../../../contracts/etcd/codec.ts';
+import { FieldReader, type Message } from '../../../contracts/etcd/codec.ts';
 import type { EtcdStatus } from '../../../contracts/wire/admin.ts';
 import { EtcdError, fromGrpcStatus } from './errors.ts';
 import { type ConnectionOptions, GrpcConnection, grpcUnavailable } from './grpc.ts';
@@ -17,6 +17,9 @@ export const changeTimeoutMs = 8_000;
 
 /** Answers of a watch are decoded in parts of this size, because decoded changes take ten times as much memory. */
 const partBytes = 256 * 1024;
+
+/** In a LeaseTimeToLiveResponse (api/etcdserverpb/rpc.proto). */
+const leaseKeysField = 5;
 
 export interface MemberList {
   readonly clusterId: string;
@@ -49,6 +52,18 @@ export class EtcdClient {
   /** The ids of all leases, as etcd encodes them: a LeaseLeasesResponse. @throws EtcdError */
   async leaseList(timeoutMs: number): Promise<Buffer> {
     return await this.#connection.unary(calls.leaseList.path, Buffer.alloc(0), timeoutMs);
+  }
+
+  /** 0 if the lease does not exist. The keys are read in parts and not kept. @throws EtcdError */
+  async leaseKeyCount(id: string, idleMs: number): Promise<number> {
+    const { path, request } = calls.leaseTimeToLive;
+    const body = request.encode({ id, keys: true });
+    const divided = { bytes: partBytes, more: Buffer.alloc(0) };
+    let count = 0;
+    for await (const part of this.#connection.stream(path, body, idleMs, { divided }))
+      for (const reader = new FieldReader(part); reader.next(); )
+        if (reader.no === leaseKeysField) count += 1;
+    return count;
   }
 
   async status(timeoutMs: number): Promise<EtcdStatus> {

@@ -185,7 +185,7 @@ export const calls = {
   /** `ttl` is the remaining TTL, or −1 if the lease does not exist. */
   leaseTimeToLive: {
     path: `${leases}LeaseTimeToLive`,
-    request: message({ id: int64(1) }),
+    request: message({ id: int64(1), keys: bool(2) }),
     response: message({ header: nested(1, header), id: int64(2), ttl: int64(3), grantedTtl: int64(4) }),
   },
   /** A stream in both directions, which etcd also serves with a single message. `ttl` is 0 if the lease is gone. */

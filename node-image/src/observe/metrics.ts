@@ -5,7 +5,7 @@ import { type ProbeKind, unfinishedMs } from '../../../contracts/wire/probes.ts'
 import { LeaseCount } from './lease-count.ts';
 import { MetricsLog } from './metrics-log.ts';
 import type { Observer } from './observer.ts';
-import { gaugeOf, type Histogram, parse, percentile } from './prometheus.ts';
+import { counterOf, gaugeOf, type Histogram, parse, percentile } from './prometheus.ts';
 
 const timeoutMs = 2_000;
 /** Calls closer together than this return the same result, so that two callers do not halve each other's interval. */
@@ -27,6 +27,8 @@ const putBytesName = 'etcd_debugging_mvcc_total_put_size_in_bytes';
 /** These count each operation of a transaction (`metricsTxnWrite` in storage/mvcc/metrics_txn.go). */
 const changeNames = ['etcd_mvcc_put_total', 'etcd_mvcc_delete_total'];
 const watchersName = 'etcd_debugging_mvcc_watcher_total';
+const keysName = 'etcd_debugging_mvcc_keys_total';
+const deniedReadLabels = 'grpc_code="PermissionDenied",grpc_method="Range"';
 const committedName = 'etcd_server_proposals_committed_total';
 const walBytesName = 'etcd_disk_wal_write_bytes_total';
 /** The first text after the last metric that every sample needs. */
@@ -66,6 +68,8 @@ export class LatencyProbe {
   #revisions: Revisions = {};
   #writes: WriteTotals | undefined;
   #watchers: number | undefined;
+  #keys: number | undefined;
+  #deniedReads: number | undefined;
   #logProgress: LogProgress | undefined;
   #syncs: { seconds: number; count: number } | undefined;
   /**
@@ -96,6 +100,16 @@ export class LatencyProbe {
     return this.#watchers;
   }
 
+  /** From the last successful sample. */
+  get keys(): number | undefined {
+    return this.#keys;
+  }
+
+  /** Since etcd's start, from the last sample of all metrics. */
+  get deniedReads(): number | undefined {
+    return this.#deniedReads;
+  }
+
   /** Undefined if the last sample failed, or etcd has not committed anything since its start. */
   get log(): LogProgress | undefined {
     return this.#logProgress;
@@ -110,7 +124,10 @@ export class LatencyProbe {
       const text = await this.#fetch(needsAllMetrics);
       this.onProbe('processor', performance.now() - askedAt);
       this.#probeDisk(text);
-      if (needsAllMetrics) this.#metricsLog.add(text, nowMs, this.#leases.update(text, nowMs));
+      if (needsAllMetrics) {
+        this.#metricsLog.add(text, nowMs, this.#leases.update(text, nowMs));
+        this.#deniedReads = counterOf(text, 'grpc_server_handled_total', deniedReadLabels) ?? 0;
+      }
       const histograms = {
         fsyncP99Ms: parse(text, histogramNames.fsyncP99Ms),
         commitP99Ms: parse(text, histogramNames.commitP99Ms),
@@ -123,6 +140,7 @@ export class LatencyProbe {
         putBytes: gaugeOf(text, putBytesName) ?? 0,
       };
       this.#watchers = gaugeOf(text, watchersName);
+      this.#keys = gaugeOf(text, keysName);
       const [raftIndex, walBytes] = [gaugeOf(text, committedName), gaugeOf(text, walBytesName)];
       this.#logProgress = raftIndex && walBytes !== undefined ? { raftIndex, walBytes } : undefined;
     } catch {

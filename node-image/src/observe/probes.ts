@@ -8,17 +8,21 @@ import type { MemberDisk } from '../disk/member-disk.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { Identity } from '../pki/store.ts';
 import { type Readiness, ReadinessProbe } from '../process/readiness.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
+import { LeaseSizes } from './lease-size.ts';
 import { LoadProbe } from './load.ts';
 import { MemoryKills } from './memory-kill.ts';
 import { LatencyProbe } from './metrics.ts';
 import { type Observation, Observer } from './observer.ts';
 import { ProbeHistory } from './probe-history.ts';
+import { RefusalLog } from './refusal-log.ts';
 import { quotaIn, type StatusSeen } from './status.ts';
 
 interface ProbeOptions {
   readonly ip: string;
   readonly etcdEnvironment: Readonly<Record<string, string | undefined>>;
   readonly disk: Pick<MemberDisk, 'saved' | 'database'>;
+  readonly runDirectory: Pick<RunDirectory, 'read'>;
   readonly log: Log;
   readonly timing: Timing;
 }
@@ -33,12 +37,14 @@ export class Probes {
   readonly history = new ProbeHistory();
   readonly #observer: Observer;
   readonly #load = new LoadProbe();
+  readonly #refusals: RefusalLog;
+  readonly #leaseSizes: LeaseSizes;
   readonly #disk: ProbeOptions['disk'];
   readonly #nowMs: () => number;
   #lastAuth: { readonly pid: number; readonly state: AuthState } | undefined;
 
   constructor(
-    { ip, etcdEnvironment, disk, log, timing }: ProbeOptions,
+    { ip, etcdEnvironment, disk, runDirectory, log, timing }: ProbeOptions,
     identity: () => Identity,
     localUrl: () => string,
   ) {
@@ -50,6 +56,8 @@ export class Probes {
     this.metrics = new LatencyProbe(metricsUrl, () => this.readiness.agent(), this.#observer, log);
     this.metrics.onProbe = (kind, ms) => this.history.add(kind, ms, performance.now());
     this.kills = new MemoryKills(etcdEnvironment.GOMEMLIMIT, this.#nowMs);
+    this.#refusals = new RefusalLog(() => runDirectory.read('etcd.refusals'));
+    this.#leaseSizes = new LeaseSizes(() => this.etcd(), disk.database);
   }
 
   /** The shared client for small calls, by default to this member. */
@@ -92,13 +100,18 @@ export class Probes {
     this.kills.note(pid, { memoryBytes: load?.memoryBytes, watchers, dbSize: self?.dbSize });
     this.#noteCpu();
     const dbSizeQuota = self?.dbSizeQuota ?? quotaIn(this.#disk.saved?.etcdArguments ?? []);
+    const auth = this.#authState(pid);
+    const largeLease = auth?.isAuthEnabled && self && self.leader === self.etcdId && this.#largeLease();
+    const refusedClients = [...this.#refusals.update(this.metrics.deniedReads, new Date(this.#nowMs()))];
     return {
       ...seen,
       ...(self && { self: { ...self, ...(dbSizeQuota !== undefined && { dbSizeQuota }) } }),
       ...(self && latency && { latency: { ...latency, applyLag: self.raftIndex - self.raftAppliedIndex } }),
       ...(load && { load }),
       ...revisions,
-      ...this.#authState(pid),
+      ...auth,
+      ...(largeLease && { largeLease }),
+      ...(refusedClients.length > 0 && { refusedClients }),
       ...(readProblem !== undefined && { readProblem }),
     };
   }
@@ -111,6 +124,13 @@ export class Probes {
     const state = readLive(this.#disk.database, authStateIn);
     if (state !== undefined) this.#lastAuth = { pid, state };
     return this.#lastAuth?.pid === pid ? this.#lastAuth.state : undefined;
+  }
+
+  /** The result of the last count. The next one runs in the background. */
+  #largeLease(): StatusSeen['largeLease'] {
+    const { keys, writes } = this.metrics;
+    if (keys !== undefined && writes) void this.#leaseSizes.check({ keys, ...writes }, this.#nowMs());
+    return this.#leaseSizes.large;
   }
 
   #noteCpu(): void {

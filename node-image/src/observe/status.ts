@@ -6,7 +6,14 @@ import type { Observation } from './observer.ts';
 export type StatusSeen = Observation &
   Pick<
     NannyStatus,
-    'latency' | 'load' | 'authRevision' | 'isAuthEnabled' | 'compactRevision' | 'readProblem'
+    | 'latency'
+    | 'load'
+    | 'authRevision'
+    | 'isAuthEnabled'
+    | 'compactRevision'
+    | 'readProblem'
+    | 'refusedClients'
+    | 'largeLease'
   >;
 
 export interface StatusParts {

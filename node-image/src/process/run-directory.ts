@@ -30,7 +30,9 @@ type FileName =
   | 'etcd.status'
   | 'etcd.tail'
   /** From run-etcd.sh: the lines that etcd has logged with the hashes of its last compactions. */
-  | 'etcd.hashes';
+  | 'etcd.hashes'
+  /** From run-etcd.sh: the last lines that etcd has logged about refused clients. */
+  | 'etcd.refusals';
 
 /**
  * State that outlives the nanny's process but not its container. The directory is on a tmpfs, so it also works while

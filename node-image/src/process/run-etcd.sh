@@ -2,7 +2,8 @@
 # Usage: run-etcd.sh <run directory> <command of etcd>...
 #
 # Runs etcd once, independently of the nanny that starts this script. It copies etcd's log to the task's log, and
-# leaves etcd's exit status, last lines and compaction hashes for whichever nanny runs by then (run-directory.ts).
+# leaves etcd's exit status, last lines, compaction hashes and refusals of clients for whichever nanny runs by then
+# (run-directory.ts).
 
 export run="$1"
 shift
@@ -25,6 +26,14 @@ copy_log() {
       file = ENVIRON["run"] "/etcd.hashes"
       for (n in hashes) print hashes[n] > file
       close(file)
+    }
+    # The pattern selects lines for observe/refusal-log.ts. A tab stands for the middle of a long line. After close, the next
+    # print empties the file.
+    /"msg":"(rejected connection on client|invalid auth|cannot find a user for)|"error":"auth: (permission denied|user name)/ {
+      file = ENVIRON["run"] "/etcd.refusals"
+      print (length($0) > 1000 ? substr($0, 1, 800) "\t" substr($0, length($0) - 199) : $0) > file
+      fflush(file)
+      if (++refused % 200 == 0) close(file)
     }
     END {
       tail = ENVIRON["run"] "/etcd.tail"

@@ -58,6 +58,7 @@ const permitted: Readonly<Record<string, string>> = {
   'POST /v1/tenants/{tenantId}/credentials/download': 't',
   'POST /v1/tenants/{tenantId}/credentials/data': 't',
   'POST /v1/tenants/{tenantId}/credentials/data/slow-requests': 't',
+  'POST /v1/tenants/{tenantId}/credentials/data/refused-clients': 't',
   'POST /v1/tenants/{tenantId}/migration/prepare': 't',
   'POST /v1/tenants/{tenantId}/migration/attempts': 't',
   'POST /v1/tenants/{tenantId}/migration/attempts/{attempt}/copy': 't',

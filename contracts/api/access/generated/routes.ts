@@ -54,6 +54,7 @@ export const routeTable = [
   {"method":"POST","path":"/v1/lives/{tenantId}/{lifeId}/credentials/download","role":"owner","scope":"tenant"},
   {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data","role":"owner","scope":"tenant"},
   {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data/slow-requests","role":"owner","scope":"tenant"},
+  {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data/refused-clients","role":"owner","scope":"tenant"},
   {"method":"POST","path":"/v1/tenants/{tenantId}/undo","role":"owner","scope":"tenant"},
   {"method":"GET","path":"/v1/tenants/{tenantId}/users","role":"viewer","scope":"tenant"},
   {"method":"PATCH","path":"/v1/tenants/{tenantId}/users","role":"owner","scope":"tenant"},

@@ -17,6 +17,7 @@ import { hasFailed, seenOf } from './member-health.ts';
 import { describeEntry, newestList, ownerOf, votesNotOnRecord } from './member-list.ts';
 import { areSilentInOneZone } from './silence.ts';
 import { smallestQuorum } from './smallest-quorum.ts';
+import { lastStalledMs, stalledVoters } from './stall.ts';
 
 /** How long an etcd that its nanny restarts in place may take: reading an 8 GB database takes tens of seconds. */
 const restartMs = 120_000;
@@ -78,7 +79,9 @@ function failureToVote(
   if (status?.self !== undefined && status.alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
     return { verdict: 'well' };
   }
-  const since = new Date(member.seen?.healthy === false ? (member.seen.unhealthySince ?? now) : now);
+  const isToBeReplaced = tenant.membership?.replaceRequests?.[member.name] !== undefined;
+  if (!isToBeReplaced && stalledVoters(tenant, observation).includes(member.name)) return { verdict: 'well' };
+  const since = failingSince(tenant, member, now);
   // A member does not answer while it is defragmented. Until the deadline of that work, it does not count as dead.
   const busy = busyUntil(tenant, member.name);
   const mayRun = status
@@ -88,9 +91,14 @@ function failureToVote(
     return { verdict: 'unhealthy', problem: 'it is being defragmented', since, deadAt: busy, certain: false };
   }
   const { patienceMs, certain } = patience(tenant, member, observation, now);
-  const isToBeReplaced = tenant.membership?.replaceRequests?.[member.name] !== undefined;
   const deadAt = new Date(since.getTime() + (isToBeReplaced ? Math.min(patienceMs, electionMs) : patienceMs));
   return { verdict: 'unhealthy', problem: seen.problem ?? 'it is not ready', since, deadAt, certain };
+}
+
+/** The time in which the member was stalled does not count. */
+function failingSince(tenant: TenantRecord, { name, seen }: MemberIn<'voting' | 'learner'>, now: Date): Date {
+  const unhealthySince = new Date(seen?.healthy === false ? (seen.unhealthySince ?? now) : now);
+  return new Date(Math.max(unhealthySince.getTime(), lastStalledMs(tenant, name)));
 }
 
 function unconfirmed(name: string, observation: Observation): HealthProblem {

@@ -7,6 +7,7 @@ import { isServing } from '../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { isDelayedByLease } from '../quorum/stall.ts';
 import {
   figuresOf,
   isBusy,
@@ -63,7 +64,8 @@ export function outliersOf(tenant: TenantRecord, observation: Observation): Outl
         probes[span][kind].seconds > 0 && factor * probes[span][kind].meanMs <= own.meanMs;
       return own.lateSeconds > 0 && peers.filter(isBetter).length >= peersNeeded;
     };
-    return slowOutlier(member, all, exceeds) ?? blockedPort(member, all) ?? [];
+    const outlier = slowOutlier(member, all, exceeds) ?? blockedPort(member, all);
+    return outlier ? { ...outlier, isBusy: outlier.isBusy || isDelayedByLease(tenant, member.status) } : [];
   });
 }
 

@@ -69,6 +69,7 @@ import { previewFleetPatch } from '../../../features/5-oversight/fleet/routes/pr
 import { readData } from '../../../features/5-oversight/insights/routes/data.ts';
 import { getLogs } from '../../../features/5-oversight/insights/routes/logs.ts';
 import { getMemberMetrics } from '../../../features/5-oversight/insights/routes/member-metrics.ts';
+import { getRefusedClients } from '../../../features/5-oversight/insights/routes/refused-clients.ts';
 import { listSlowRequests } from '../../../features/5-oversight/insights/routes/slow-requests.ts';
 import { recordUndo } from '../../../features/5-oversight/insights/routes/undo.ts';
 import { acknowledgeLosses } from '../../../features/5-oversight/monitoring/routes.ts';
@@ -141,6 +142,7 @@ const declared: readonly Endpoint[] = [
   downloadLife,
   readData,
   listSlowRequests,
+  getRefusedClients,
   recordUndo,
   getUsers,
   changeUsers,

@@ -8,6 +8,8 @@ import { handoverOf } from '../../../../model/record/handover.ts';
 import { isClientPortBlocked } from '../../quorum/avoided.ts';
 import { type ConditionInput, describeUnconfirmed } from '../../quorum/census.ts';
 import { quorumLoss } from '../../quorum/health-problem.ts';
+import { isClusterStalled } from '../../quorum/stall.ts';
+import { describeLargeLease } from '../clients.ts';
 import { lookupOf } from '../resolved.ts';
 import { readyBeforeCutover } from './before-cutover.ts';
 
@@ -87,7 +89,10 @@ export function ready(input: Input): ConditionState {
 }
 
 /** @param mayServe the members that cannot be reached may still be serving clients */
-function withoutServingMember({ tenant, census }: Input, mayServe: boolean): ConditionState {
+function withoutServingMember(
+  { tenant, observation, now, census }: Input,
+  mayServe: boolean,
+): ConditionState {
   const { healthy, unconfirmed, members, quorum } = census;
   if (unconfirmed.length > 0 && healthy.length + unconfirmed.length >= quorum)
     return isUnknown('MembersUnconfirmed', describeUnconfirmed(census));
@@ -96,6 +101,12 @@ function withoutServingMember({ tenant, census }: Input, mayServe: boolean): Con
   if (cause !== 'recover' && stage?.name !== 'prepare') {
     const purpose = isBeingDeleted(tenant) ? 'final backup' : 'hibernation';
     return isFalse('Stopped', `The cluster is stopped for the ${cause === 'restore' ? cause : purpose}.`);
+  }
+  if (isClusterStalled(tenant, observation, now)) {
+    const lease = tenant.health?.largeLease;
+    const stalled =
+      'The cluster has a leader, but its members are too far behind with applying writes to answer.';
+    return isFalse('Stalled', lease ? `${stalled} ${describeLargeLease(lease)}` : stalled);
   }
   if (!mayServe)
     return isFalse('QuorumLost', `No quorum: ${membersAre(healthy.length, members.length)} healthy.`);

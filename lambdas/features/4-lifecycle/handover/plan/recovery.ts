@@ -14,6 +14,7 @@ import {
   quorumLoss,
   unconfirmedMs,
 } from '../../../1-cluster/quorum/health-problem.ts';
+import { isClusterStalled } from '../../../1-cluster/quorum/stall.ts';
 import {
   describeVoters,
   grow,
@@ -50,7 +51,8 @@ export function planRecovery(
   }
   const restart = restartHung(tenant, observation, now, view);
   // The old cluster is still untouched, so every plan checks the loss again, also during the stage `prepare`.
-  if (loss === undefined) return restart ?? withoutLoss(tenant, view, hasQuorum);
+  if (loss === undefined)
+    return restart ?? withoutLoss(tenant, view, hasQuorum, isClusterStalled(tenant, observation, now));
   const first =
     restart ??
     confirm(tenant, now, loss) ??
@@ -85,12 +87,14 @@ function withoutLoss(
   tenant: TenantRecord,
   view: QuorumView,
   hasQuorum: boolean,
+  isStalled: boolean,
 ): Decision<RepairStep> | undefined {
   const isNoted = tenant.remediation!.quorumLostSince !== undefined;
   const hasUnneededTasks = hasQuorum && nextMembers(tenant).length > 0;
   // A member that answers again is not lost. A later loss has to be confirmed again.
   if (isNoted || hasUnneededTasks) return step({ kind: 'note-quorum', lost: false });
   if (hasQuorum) return undefined;
+  if (isStalled) return waitSoon('wait-for-member', 'the members are behind with applying writes', 5);
   const notHealthy = describeVoters(view, [...view.unhealthy, ...view.unsure, ...view.coming]);
   return waitSoon(
     'wait-for-quorum',

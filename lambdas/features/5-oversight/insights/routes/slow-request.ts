@@ -60,7 +60,7 @@ const millisecondsOf = (duration: string): number =>
  * Reads protobuf's text format, as in `key:"/a/" range_end:"/a0" limit:5`. A transaction is attributed to its first
  * key, which is that of its first comparison if it has one.
  */
-function rangeIn(content: string): Pick<SlowRequest, 'key' | 'rangeEnd'> {
+export function rangeIn(content: string): Pick<SlowRequest, 'key' | 'rangeEnd'> {
   const strings = content.matchAll(/\b(\w+): ?"([^"\\]*(?:\\.[^"\\]*)*)"/g);
   // The first two quoted fields, each as a name and a value.
   const [[, name, key = ''] = [], [, nextName, end = ''] = []] = strings;

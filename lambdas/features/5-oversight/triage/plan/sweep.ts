@@ -21,7 +21,8 @@ import { withSizes } from '../../../../model/record/space.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withFailedZone } from '../../../../model/record/zones.ts';
 import { withConsistencySeen } from '../../../1-cluster/consistency/observe.ts';
-import { withTenantUnhealthySince } from '../../../1-cluster/health/changes.ts';
+import { withStallsSeen, withTenantUnhealthySince } from '../../../1-cluster/health/changes.ts';
+import { withClientsSeen } from '../../../1-cluster/health/clients.ts';
 import { takeUp } from '../../../1-cluster/operations/deferred.ts';
 import { isOutOfService } from '../../../1-cluster/quorum/avoided.ts';
 import type { OfCell } from '../../../1-cluster/quorum/census.ts';
@@ -74,7 +75,8 @@ export function sweepResultOf(
   { cell, newOperationId, holdPlanned }: SweepContext,
 ): SweepResult {
   // 1. Record the observation.
-  const previous = withConsistencySeen(withTasksSeen(stored, observation, now), observation, now);
+  const loaded = withLoadSeen(withTasksSeen(stored, observation, now), observation, now);
+  const previous = withConsistencySeen(loaded, observation, now);
   const health = assessHealth(previous, observation, now, cell);
   const observed = withObservation(previous, observation, health, now);
 
@@ -127,6 +129,14 @@ function withTasksSeen(stored: TenantRecord, { tasks, nannies }: Observation, no
   const current = withoutEndedPause(withoutEnded(withoutGap(stored, now), now), now);
   const stopped = withStoppedTasks(current, Object.values(tasks)) ?? current;
   return withRunningMembers(stopped, (name) => nannies[name]?.reachable === true);
+}
+
+/** Records what the clients do to the cluster, on which the members' health depends. */
+function withLoadSeen(tenant: TenantRecord, observation: Observation, now: Date): TenantRecord {
+  const statuses = membersIn(tenant, 'voting').flatMap(
+    ({ name }) => statusOf(name, tenant, observation) ?? [],
+  );
+  return withStallsSeen(withClientsSeen(tenant, statuses, now), observation, now);
 }
 
 /** Applies the observation to the record: member states, the change stream, conditions and sizes. */
