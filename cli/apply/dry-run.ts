@@ -1,8 +1,10 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { hasPrivateKey, maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
+import { isSameValue } from '../../contracts/lib/same-value.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
+import { declaredUsersOf } from './export.ts';
 import { type Mistake, refuseMistakes } from './mistakes.ts';
 import type { Stated } from './read.ts';
 
@@ -18,12 +20,14 @@ export interface Step extends NonNullable<Verdict['plan']> {
 const maxSpecBytes = 60_000;
 const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
-/** A status lists the users of its time, so it does not ask to remove those that were added since. */
+/** A status lists all users of its time. It removes none, and declares only those that differ from the tenant's. */
 export function declaredIn({ spec, isStatus }: Stated, tenant: TenantDocument | undefined): object {
+  if (!isStatus || tenant === undefined) return spec as object;
   const { users } = spec as { users?: object };
-  return isStatus && users
-    ? { ...(spec as object), users: { ...tenant?.spec.users, ...users } }
-    : (spec as object);
+  const differing = Object.entries(users ?? {}).filter(
+    ([name, permissions]) => !isSameValue(permissions, tenant.spec.users[name]),
+  );
+  return { ...(spec as object), users: { ...declaredUsersOf(tenant), ...Object.fromEntries(differing) } };
 }
 
 /** The API would refuse the whole list for one such spec, and a key must not leave this machine. */

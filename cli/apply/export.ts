@@ -8,26 +8,29 @@ import { defaultOf, fieldsOfSpec, type TenantSpec } from '../../contracts/spec/s
 import type { CommandContext } from '../terminal/context.ts';
 
 export const exportHelp =
-  'print the settings as a file for "nanny apply", without status, defaults and users';
+  'print the settings as a file for "nanny apply", without status, defaults and undeclared users';
 
 export async function printExport(context: CommandContext, all: readonly TenantDocument[]): Promise<void> {
   // Once they are gone, the file would create them again.
   const tenants = all.filter(({ phase }) => phase !== 'deleting' && phase !== 'moved');
   for (const { tenantId, phase } of all.filter((tenant) => !tenants.includes(tenant)))
     context.progress(`"${tenantId}" is not exported, because it is ${phase}.`);
-  if (tenants.some(({ spec }) => Object.keys(spec.users).length > 0))
-    context.progress('Users are not exported, so applying the file leaves them unchanged.');
+  if (tenants.some(({ spec, declaredUsers = [] }) => Object.keys(spec.users).length > declaredUsers.length))
+    context.progress('Only declared users are exported. Applying the file leaves the others unchanged.');
   const file = { tenants: Object.fromEntries(tenants.map((each) => [each.tenantId, declarationOf(each)])) };
   // Loaded lazily because it delays the start of a command.
   const { toYaml } = await import('../output/yaml-output.ts');
   context.print(file, () => [{ verbatim: toYaml(file) }]);
 }
 
+export const declaredUsersOf = ({ spec, declaredUsers = [] }: TenantDocument): TenantSpec['users'] =>
+  Object.fromEntries(declaredUsers.map((name) => [name, spec.users[name]!]));
+
 /** Their defaults depend on the deployment. */
 const alwaysExported = ['members', 'version', 'size'];
 
 function declarationOf(tenant: TenantDocument): object {
-  const spec = requestedSpec(tenant);
+  const spec = { ...requestedSpec(tenant), users: declaredUsersOf(tenant) };
   const declared: Record<string, unknown> = {};
   for (const [name, { inParts }] of fieldsOfSpec) {
     const usual = defaultOf(name, spec);
@@ -35,8 +38,6 @@ function declarationOf(tenant: TenantDocument): object {
     if (alwaysExported.includes(name) || !(isSameValue(value, usual) || isSameValue(value, {})))
       declared[name] = value;
   }
-  // `users` would remove those that later certificates create.
-  delete declared.users;
   if (contradictions(spec).some(({ field }) => field === 'spec.size')) delete declared.size;
   // A minor version stays the same when the fleet is patched.
   return { ...declared, version: minorOf(spec.version) };

@@ -45,12 +45,12 @@ export function changesText(action: 'create' | 'change', changes: readonly Field
 const textsOf = (users: unknown) =>
   new Map(meaningOfUsers((users ?? {}) as Users).map((user) => [user.name, permissionsText(user)]));
 
-function userLines({ field, from, to }: FieldChange): string[] {
+function userLines({ field, from, to, adopted }: FieldChange): string[] {
   if (field !== 'users') return [];
   const [before, after] = [textsOf(from), textsOf(to)];
   return [...new Set([...before.keys(), ...after.keys()])].sort().flatMap((name) => {
     const [old, next] = [before.get(name), after.get(name)];
-    if (old === next) return [];
+    if (old === next) return adopted?.includes(name) ? `    = ${name}: ${old} (now declared)` : [];
     if (old === undefined) return `    + ${name}: ${next}`;
     return next === undefined ? `    - ${name}: ${old}` : `    ~ ${name}: ${old} → ${next}`;
   });

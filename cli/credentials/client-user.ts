@@ -2,13 +2,20 @@
 
 import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Login } from '../../contracts/api/connection/json-clients.ts';
+import { rootHoldersText } from '../../contracts/api/wording/users.ts';
 import { fnv1a } from '../../contracts/lib/fnv1a.ts';
-import { meaningOfPermissions, type Permissions, rootUser } from '../../contracts/spec/users.ts';
+import {
+  meaningOfPermissions,
+  type Permissions,
+  permissionsText,
+  rootUser,
+} from '../../contracts/spec/users.ts';
 import type { Api } from '../deployment/api.ts';
 import { UsageError, unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { type ClientRequest, cacheFolderOf } from './client-files.ts';
 import { hashFor, passwordIn, readPassword, savePassword } from './password.ts';
+import { offNote, rootCertificates } from './unrestricted.ts';
 
 interface Context {
   readonly world: World;
@@ -66,7 +73,8 @@ export async function withEtcdUser<T>(
     ...(passwordHash && { passwordHash }),
   };
   const issued = await issue({ user, ttlSeconds, commonName, etcdUser });
-  if (isChecked) await reportUser(context, api, tenantId, user, secret !== undefined).catch(unlessCliError);
+  if (!isOn) context.progress(offNote(tenantId));
+  if (isChecked) await reportUser(context, api, { tenantId, spec }, wanted).catch(unlessCliError);
   if (secret === undefined) return { issued };
   const folder = out ?? cacheFolderOf(api, tenantId, wanted);
   await savePassword(folder, secret);
@@ -99,17 +107,24 @@ async function choosePassword(
 async function reportUser(
   { progress }: Context,
   api: Api,
-  tenantId: string,
-  user: string,
-  hasLogin: boolean,
+  { tenantId, spec }: Tenant,
+  { user, commonName }: WantedClient,
 ): Promise<void> {
   const found = (await api.call('getUsers', { tenantId })).users.find(({ name }) => name === user);
-  if (found === undefined) {
-    const password = hasLogin ? ' and its password, which --password-file must give' : '';
-    progress(`User "${user}" was made in etcd itself, and keeps its permissions${password}.`);
-  } else if (!found.existsInEtcd) {
+  if (found === undefined || found.owner === 'etcd') {
+    const password = commonName ? '' : ' and its password, which --password-file must give';
+    return progress(`User "${user}" was made in etcd itself, and keeps its permissions${password}.`);
+  }
+  const isNew = spec !== undefined && !Object.hasOwn(spec.users, user);
+  if (isNew) progress(`Created the etcd user "${user}" (${permissionsText(found)}).`);
+  if (!found.existsInEtcd) {
     progress(
       `etcd does not have the user "${user}" yet. It gets it once it serves: nanny user list ${tenantId}`,
     );
   }
+  // Somebody who restricts a client to some keys expects the other keys to be protected.
+  const prefixes = [...found.read, ...found.write];
+  if (!isNew || prefixes.length === 0 || found.write.includes('')) return;
+  const ofRoot = await rootCertificates(api, tenantId);
+  if (ofRoot.length > 0) progress(`Note: ${rootHoldersText(ofRoot)}.`);
 }

@@ -2,6 +2,7 @@
 import type { TenantDocument } from '../../client/api/documents.ts';
 import type { Answer, Input } from '../../client/api/request.ts';
 import { clientsToCheck, isWarning, needsConfirmation } from '../../client/text/plan.ts';
+import { type FieldName, isWork } from '../../contracts/spec/spec.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { ask, type ConfirmOptions } from './confirm.ts';
@@ -30,6 +31,10 @@ const causes = {
   'fleet-patch': 'A fleet patch',
   user: 'A user',
 } as const;
+
+/** Whether the plan has a second operation on the members, which can begin only when the first has ended. */
+export const hasLaterWork = ({ requests }: Plan): boolean =>
+  requests.filter(({ spec }) => (Object.keys(spec) as FieldName[]).some(isWork)).length > 1;
 
 export const keptLines = (tenantId: string, { kept }: Plan): string[] =>
   kept.map(

@@ -2,7 +2,7 @@
 
 export interface Calls {
   putTenant: {
-    input: { tenantId: string; query?: { ifPlan?: string; ifAbsent?: 'true' | 'false'; ifId?: string }; body?: OrText<Schemas['CreateRequest']> };
+    input: { tenantId: string; query?: { ifPlan?: string; ifAbsent?: 'true' | 'false'; keepUsers?: 'true' | 'false'; ifId?: string }; body?: OrText<Schemas['CreateRequest']> };
     output: Schemas['ChangedTenant'];
   };
   getTenant: {
@@ -653,8 +653,10 @@ export interface Schemas {
     users?: Record<string, {
       read?: Array<string>;
       write?: Array<string>;
+      keep?: true;
     } | null>;
     keepHigher?: boolean;
+    keepUsers?: boolean;
     whenIdle?: boolean;
   };
   DryRunRequest: {
@@ -714,8 +716,10 @@ export interface Schemas {
       users?: Record<string, {
         read?: Array<string>;
         write?: Array<string>;
+        keep?: true;
       } | null>;
       keepHigher?: boolean;
+      keepUsers?: boolean;
       whenIdle?: boolean;
       tenantId: string;
       laterSpec?: {
@@ -951,6 +955,7 @@ export interface Schemas {
     users: Record<string, {
       read?: Array<string>;
       write?: Array<string>;
+      keep?: true;
       passwordHash?: string;
     } | null>;
   };
@@ -1117,6 +1122,7 @@ export interface Schemas {
     endpoints: Array<string>;
     members: Array<Schemas['Member']>;
     spec: Schemas['TenantSpec'];
+    declaredUsers?: Array<string>;
     team?: {
       name: string;
       labels: Record<string, string>;
@@ -2066,6 +2072,7 @@ export interface Schemas {
       from?: unknown;
       to: unknown;
       when: "now" | "operation" | "window" | "wake";
+      adopted?: Array<string>;
       notBefore?: string;
     }>;
     kept: Array<{

@@ -13,12 +13,12 @@ export interface Shape {
 }
 
 export const shapes: Readonly<Record<keyof Calls, Shape>> = {
-  putTenant: {"method":"PUT","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifAbsent","ifId"],"body":["spec","fast","snapshot","migrateFrom"]},
+  putTenant: {"method":"PUT","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifAbsent","keepUsers","ifId"],"body":["spec","fast","snapshot","migrateFrom"]},
   getTenant: {"method":"GET","path":"/v1/tenants/{tenantId}","query":["ifId"]},
   patchTenant: {"method":"PATCH","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifId"],"body":["spec","fast","labelChanges"]},
   deleteTenant: {"method":"DELETE","path":"/v1/tenants/{tenantId}","query":["finalBackup","ifId"]},
   patchSettings: {"method":"PATCH","path":"/v1/tenants/{tenantId}/settings","query":["ifPlan","ifId"],"body":["spec","fast","labelChanges"]},
-  planTenant: {"method":"POST","path":"/v1/tenants/{tenantId}/plan","query":["ifId"],"body":["action","spec","labelChanges","users","keepHigher","whenIdle"]},
+  planTenant: {"method":"POST","path":"/v1/tenants/{tenantId}/plan","query":["ifId"],"body":["action","spec","labelChanges","users","keepHigher","keepUsers","whenIdle"]},
   dryRun: {"method":"POST","path":"/v1/dry-run","query":[],"body":["changes","earlier"]},
   patchStackResources: {"method":"PATCH","path":"/v1/tenants/{tenantId}/stack-resources","query":["ifId"],"body":["add","remove"]},
   listTenants: {"method":"GET","path":"/v1/tenants","query":["limit","cursor"],"items":"items"},

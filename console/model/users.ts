@@ -37,9 +37,12 @@ const permissionsIn = (values: Values) =>
 function optionsFor({ read, write }: Required<Permissions>): [Permissions, string[]] {
   if (write.includes('')) return [{ write: [''] }, ['--all-keys']];
   if (write.length === 0 && read.includes('')) return [{ read: [''] }, ['--read-only']];
-  if (write.length + read.length === 0) return [{}, ['--no-keys']];
+  if (write.length + read.length === 0) return [{ write: [] }, ['--no-keys']];
+  // By itself, --read-prefix would add to the user's permissions.
+  if (write.length === 0)
+    return [{ read }, ['--read-only', ...read.flatMap((prefix) => ['--prefix', prefix])]];
   return [
-    { ...(write.length > 0 && { write }), ...(read.length > 0 && { read }) },
+    { write, ...(read.length > 0 && { read }) },
     [
       ...write.flatMap((prefix) => ['--prefix', prefix]),
       ...read.flatMap((prefix) => (prefix === '' ? ['--read-all'] : ['--read-prefix', prefix])),

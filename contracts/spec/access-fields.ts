@@ -30,7 +30,7 @@ export const accessFields = {
     defaultText: 'none',
     change: 'update',
     dialog: 'access',
-    about: `Up to ${userLimits.count} etcd users, each with up to ${userLimits.prefixes} prefixes to \`read\`, and to \`write\` and read: \`{"app": {"write": ["/app/"]}}\`. The prefix \`""\` means all keys. A change replaces all users, including those that a first certificate has created; \`nanny user\` changes individual ones.`,
+    about: `Up to ${userLimits.count} etcd users, each with up to ${userLimits.prefixes} prefixes to \`read\`, and to \`write\` and read: \`{"app": {"write": ["/app/"]}}\`. The prefix \`""\` means all keys. A request replaces the [declared users](../guides/tenants-as-code.md#users), and keeps those that certificates or \`nanny user set\` have created.`,
     flags: [],
     line: 'Users',
     quiet: true,

@@ -20,6 +20,7 @@ import { lossDocument, lossDocumentSchema, lossesOf } from '../features/1-cluste
 import { readyOf } from '../features/1-cluster/health/outage.ts';
 import { type Deferred, opensFor, shownOf, wantedSpec } from '../features/1-cluster/operations/deferred.ts';
 import { usageDocument, usageDocumentSchema } from '../features/1-cluster/space/usage-document.ts';
+import { declaredUsers } from '../features/1-cluster/users/declared.ts';
 import { deprecationSchema, tenantDeprecation } from '../features/1-cluster/versions/deprecation.ts';
 import { authorityDocument, authorityDocumentSchema } from '../features/2-records/certificates/document.ts';
 import { expiringOf, expiringSchema } from '../features/2-records/certificates/expiry.ts';
@@ -160,6 +161,8 @@ export const tenantDocumentSchema = z.strictObject({
   endpoints: z.array(z.string()),
   members: z.array(memberDocumentSchema),
   spec: tenantSpecSchema,
+  /** The users of the spec that a declaration has listed, and that the next one may remove. Absent if there are none. */
+  declaredUsers: z.array(z.string()).optional(),
   team: tenantTeamSchema.optional(),
   /** The `EtcdTenant` resources of CloudFormation that manage the tenant. */
   stackResources: stackResourcesSchema,
@@ -359,10 +362,14 @@ function hibernatedDocument({ status }: TenantRecord): TenantDocument['hibernate
   return { since: status.since, revision, bytes };
 }
 
-const specDocument = (tenant: TenantRecord): Pick<TenantDocument, 'spec' | 'adjustments'> => ({
-  spec: wantedSpec(tenant),
-  ...(tenant.adjustments && { adjustments: tenant.adjustments }),
-});
+function specDocument(tenant: TenantRecord): Pick<TenantDocument, 'spec' | 'declaredUsers' | 'adjustments'> {
+  const declared = declaredUsers(tenant);
+  return {
+    spec: wantedSpec(tenant),
+    ...(declared.length > 0 && { declaredUsers: declared }),
+    ...(tenant.adjustments && { adjustments: tenant.adjustments }),
+  };
+}
 
 const departureOf = (tenant: TenantRecord) => (hasMoved(tenant) ? tenant.departure! : null);
 

@@ -34,8 +34,8 @@ export interface EtcdTenantProps extends TenantSpecProps {
   readonly tenantName?: string;
 
   /**
-   * The client's etcd user. Unless `users` restricts it, it can use all keys. Only `root`, which Kubernetes needs, can
-   * administer the cluster.
+   * The client's etcd user. If the tenant restricts any user, list this one in `users`. Otherwise it can use all keys.
+   * Only `root`, which Kubernetes needs, can administer the cluster.
    * @default the user that the secret already has, or else `client`
    */
   readonly user?: string;

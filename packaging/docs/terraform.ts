@@ -1,6 +1,5 @@
 /** The Terraform provider's description of the spec, and its reference page. */
 import { readFileSync } from 'node:fs';
-import { accessFields } from '../../contracts/spec/access-fields.ts';
 import { defaultOf, type FieldName, fieldsOfSpec, specFields } from '../../contracts/spec/spec.ts';
 import { code, fillPage, table, withoutLinks } from './markdown.ts';
 import { choicesOf, type JsonSchema, sentSchemas, variantsOf } from './spec-schemas.ts';
@@ -60,7 +59,7 @@ function fields() {
     ...shapeOf(name, [sent[name]]),
     clearable,
     inParts,
-    keptIfOmitted: formerDefault !== undefined || name in accessFields || undefined,
+    keptIfOmitted: formerDefault !== undefined || undefined,
     ...defaultsOf(name),
   }));
 }

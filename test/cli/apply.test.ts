@@ -68,7 +68,7 @@ describe('nanny apply', () => {
 
   test('shows each user that changes, warns of those that it removes, and waits until etcd has them', async () => {
     const users = { app: { write: [''] }, old: {}, same: { read: ['/a', '/b'] } };
-    await world.api.send('PATCH', '/v1/tenants/acme/users', { users });
+    await world.api.send('PATCH', '/v1/tenants/acme', { spec: { users } });
     const file = save(
       "tenants: {acme: {users: {app: {write: [/app/]}, new: {read: ['']}, same: {read: [/b, /a], write: []}}}}",
     );

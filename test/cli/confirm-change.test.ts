@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-const setUsers = (users) => world.api.send('PATCH', '/v1/tenants/acme/users', { users });
+const setUsers = (users) => world.api.send('PATCH', '/v1/tenants/acme', { spec: { users } });
 const spec = async () => (await world.api.store.get('acme')).spec;
 
 function applying(fields: string): string[] {
@@ -48,7 +48,7 @@ describe.each(grave)('%s that opens or removes access', (_, words, warning) => {
 });
 
 test.each([
-  ['a file', () => applying('users: {}'), { late: { write: [''] } }],
+  ['a file', () => applying('users: {}'), { app: { write: ['/app/'] }, late: { write: [''] } }],
   ['a command', () => ['user', 'remove', 'acme', 'app'], { app: { write: [''] } }],
 ])('%s takes away nothing that was given while the question was open', async (_, words, meanwhile) => {
   const ask = async () => Boolean(await setUsers(meanwhile));

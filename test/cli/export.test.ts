@@ -33,8 +33,9 @@ const store = (tenantId: string, values: Partial<TenantSpec>) =>
   world.api.write(tenantId, (tenant) => ({ ...tenant, spec: { ...tenant.spec, ...values } }));
 
 describe('an export', () => {
-  test('has the form of the manual, without status, defaults and users', async () => {
+  test('has the form of the manual, without status, defaults and undeclared users', async () => {
     await create('acme', { backup: { drillHours: 12 }, labels: { floor: '007' }, users: { app: {} } });
+    await run('user set acme other --no-keys');
     const { out, err } = await run('list --export');
     expect(out.split('\n')).toEqual([
       'tenants:',
@@ -46,8 +47,10 @@ describe('an export', () => {
       '      drillHours: 12',
       '    labels:',
       '      floor: "007"',
+      '    users:',
+      '      app: {}',
     ]);
-    expect(err).toContain('Users are not exported');
+    expect(err).toContain('Only declared users are exported');
     expect((await run('get acme --export')).out).toBe(out);
     expect((await run('list --export --json')).json).toEqual(parse(out));
   });
@@ -161,7 +164,7 @@ test('any tenant is unchanged by its export, which creates the same tenant elsew
     expect(code, err.slice(-2000)).toBe(0);
     for (const [at, [, history, autoscales]] of samples.entries()) {
       if (history.length > 0 || autoscales) continue;
-      expect(await specOf(names[at]!, elsewhere)).toEqual({ ...(await specOf(names[at]!)), users: {} });
+      expect(await specOf(names[at]!, elsewhere)).toEqual(await specOf(names[at]!));
     }
   } finally {
     await elsewhere.close();

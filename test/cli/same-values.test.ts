@@ -131,7 +131,7 @@ describe('a tenant that has stored a value that is refused now', () => {
       await byRequest('PUT', '/v1/tenants/acme', { spec: { ...more, recovery: 'approve' } }),
       await byCommand('update', 'acme', '--label', 'owner=ada'),
       await byCommand('user', 'set', 'acme', 'app', '--password-file', 'password'),
-      await byCommand('connect', 'acme', '--user', 'other', '--out', 'other'),
+      await byCommand('connect', 'acme', '--user', 'other', '--all-keys', '--out', 'other'),
       await byForm(editUser('app', old.users.app), { write: '/app/*', read: '/shared/' }),
     ];
     expect(refusals).toEqual(refusals.map(() => undefined));

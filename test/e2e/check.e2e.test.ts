@@ -64,7 +64,7 @@ test('nanny check checks each part of a deployment', async () => {
     ...Object.fromEntries(Object.keys(levels).map((id) => [id, 'ok'])),
     pages: 'warning',
   });
-  expect([code, findings.length]).toEqual([0, 14]);
+  expect([code, findings.length]).toEqual([0, 15]);
 });
 
 test('nanny check --full says what it costs, and does nothing without --yes', async () => {

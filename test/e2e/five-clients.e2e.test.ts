@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { actionNamed } from '../../console/model/actions.ts';
 import { addUser, editUser, removeUser } from '../../console/model/users.ts';
+import { withDeclared } from '../../lambdas/features/1-cluster/users/declared.ts';
 import { type ApiOnFakes, apiOnFakes } from './support/scenarios/api-on-fakes.ts';
 import { type Change, clients } from './support/scenarios/five-clients.ts';
 import { installOpenTofu, type Workspace, workspace } from './support/scenarios/opentofu.ts';
@@ -84,6 +85,13 @@ const accepted: Record<string, Row & { effects: string[]; asks: boolean }> = {
     form: [editUser('app', app), { write: '/other/' }],
     effects: ['opens-access', 'removes-access'],
     asks: true,
+  },
+  'a further prefix to read': {
+    spec: { users: { app: { ...app, ...reader }, reader } },
+    command: 'user set acme app --read-prefix /shared/',
+    form: [editUser('app', app), { read: '/shared/' }],
+    effects: ['opens-access'],
+    asks: false,
   },
   'a removed user': {
     spec: { users: { app } },
@@ -173,6 +181,27 @@ describe.each(Object.entries(clients))('with %s', (client, make) => {
       expect(verdict).toEqual({ effects, ...(isInteractive && { asks }) });
       const spec = await world.spec(row.name);
       expect(spec).toEqual({ ...spec, ...row.spec });
+    },
+  );
+
+  test('a user that a certificate has created outlasts the removal of another', async () => {
+    await world.api.send('POST', '/v1/tenants/acme/credentials', { user: 'bob', permissions: reader });
+    await make({ ...accepted['a removed user']!, before }, world, tofu);
+    expect((await world.spec()).users).toEqual({ app, bob: reader });
+  });
+
+  test.runIf(['file', 'construct', 'terraform'].includes(client))(
+    'an unchanged declaration adopts the users of release 0.8, and removes them when its field disappears',
+    async () => {
+      const declare = (spec: object) => make({ ...accepted['a label']!, spec, before }, world, tofu);
+      await world.api.write('acme', (record) => withDeclared(record, {}));
+      await world.api.send('PATCH', '/v1/tenants/acme/users', { users: { bob: reader } });
+      expect(await declare({})).toEqual({ effects: [], ...(isInteractive && { asks: false }) });
+      expect(await declare({ users: undefined })).toEqual({
+        effects: ['removes-access'],
+        ...(isInteractive && { asks: true }),
+      });
+      expect((await world.spec()).users).toEqual({ bob: reader });
     },
   );
 

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { withAdjustedSpec } from '../../lambdas/features/1-cluster/operations/adjustments.ts';
+import { withDeclared } from '../../lambdas/features/1-cluster/users/declared.ts';
 import { type ApiOnFakes, apiOnFakes } from './support/scenarios/api-on-fakes.ts';
 import { type Installed, installOpenTofu, type Workspace, workspace } from './support/scenarios/opentofu.ts';
 
@@ -113,6 +114,17 @@ test('another spelling of a value is no change, also after an import', async () 
   const users = 'users = { app = { write = ["/b/", "/a/"], read = ["/a/"] } }';
   write('version = "3.6"', 'dns_names = ["Etcd.Example.com."]', users);
   await tofu.succeeds('import', 'etcdnanny_tenant.it', 'acme');
+  await tofu.plansNothing();
+});
+
+test('an unchanged configuration adopts the users of release 0.8 once, and other users are no drift', async () => {
+  await apply('users = { app = { write = ["/app/"] } }');
+  await world.api.write('acme', (record) => withDeclared(record, {}));
+  await world.api.send('PATCH', '/v1/tenants/acme/users', { users: { bob: {} } });
+  expect(await tofu.apply()).toContain('0 added, 1 changed, 0 destroyed');
+  await tofu.plansNothing();
+  await apply();
+  expect((await world.spec()).users).toEqual({ bob: {} });
   await tofu.plansNothing();
 });
 

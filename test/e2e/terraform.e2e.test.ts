@@ -140,7 +140,7 @@ describe('the life of a tenant', () => {
     });
   });
 
-  test('stated users replace those of the tenant, and stay when the argument is removed', async () => {
+  test('stated users are adopted or created, and removed with the argument', async () => {
     const users = 'users = { app = { write = ["/b/", "/a/"], read = [] }, scraper = {} }';
     tofu.write(acme(`members = 3\n  deletion_protection = true\n  ${users}`) + certificate());
     await tofu.apply();
@@ -150,6 +150,8 @@ describe('the life of a tenant', () => {
       users: [{ name: 'app', write: ['/a/', '/b/'] }, { name: 'scraper' }],
     });
     tofu.write(protectedAcme + certificate());
+    expect(await tofu.apply()).toContain('removes-access');
+    expect((await cloud.tenant('acme')).spec.users).toEqual({});
     await tofu.plansNothing();
   });
 

@@ -53,7 +53,9 @@ test.for([
   { timeout: 600_000 },
   async ([version, python], { onTestFinished }) => {
     const folder = newFolder();
-    expect(await cloud.cli('connect', tenantId, '--format', 'patroni', '--out', folder)).toMatchObject({
+    expect(
+      await cloud.cli('connect', tenantId, '--format', 'patroni', '--all-keys', '--out', folder),
+    ).toMatchObject({
       code: 0,
     });
     await cloud.cli('etcdctl', tenantId, '--', 'del', '--prefix', '/service/');

@@ -141,7 +141,7 @@ describe('a tenant of etcd 3.6', () => {
   });
 
   test('a removed user loses its keys, and returns only on request', async () => {
-    await connect('acme', 'leaver', ['--user', 'leaver']);
+    await connect('acme', 'leaver', ['--user', 'leaver', '--all-keys']);
     expect(await cloud.cliBelow('user', 'remove', 'acme', 'leaver', '--yes')).toMatchObject({ code: 0 });
     expect((await cloud.cli('connect', 'acme', '--user', 'leaver')).stderr).toContain('was removed');
     expect((await cloud.cli('etcdctl', 'acme', '--user', 'leaver', '--', 'get', 'x')).stderr).toContain(
@@ -205,7 +205,7 @@ describe('a tenant of etcd 3.6', () => {
   test.runIf(isThorough).each(['a restore in place', 'a recovery after the loss of all members'])(
     'the table holds after %s, and a user that was removed since the backup stays removed',
     async (way) => {
-      await setUser(cloud, 'acme', 'leaver');
+      await setUser(cloud, 'acme', 'leaver', '--all-keys');
       await whole();
       expect(await cloud.cliBelow('user', 'remove', 'acme', 'leaver', '--yes')).toMatchObject({ code: 0 });
       await ways[way]();

@@ -5,6 +5,7 @@ import type { TenantList } from '../../deployment/list-tenants.ts';
 import { CannotCheck } from '../cannot-check.ts';
 import { type Check, note, ok, problem, warning } from '../finding.ts';
 import { trialCheck } from '../trial.ts';
+import { judgeAccess, type RootCertificates } from './access.ts';
 import { checkCopy } from './copy.ts';
 import { findDeployment, taskDefinitions } from './deployment.ts';
 import {
@@ -25,6 +26,8 @@ export interface DeployedView {
   readonly parts: Parts;
   /** @throws CannotCheck when the API does not answer */
   tenants(): Promise<TenantList>;
+  /** The valid certificates of root. @throws CannotCheck */
+  rootCertificates(tenantId: string): Promise<RootCertificates>;
   /** A line about the data of deleted tenants, unless there is none. */
   deletedData(): Promise<string | undefined>;
   now(): Date;
@@ -195,6 +198,12 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
     title: 'Certificates',
     page: 'docs/guides/certificates.md',
     run: async ({ tenants, now }) => judgeCertificates((await tenants()).items, now()),
+  },
+  {
+    id: 'authentication',
+    title: 'Authentication',
+    page: 'docs/guides/access-control.md#turn-authentication-on',
+    run: async ({ tenants, rootCertificates }) => judgeAccess((await tenants()).items, rootCertificates),
   },
   {
     id: 'removal',

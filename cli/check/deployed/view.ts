@@ -1,3 +1,4 @@
+import { rootCertificates } from '../../credentials/unrestricted.ts';
 import type { Api } from '../../deployment/api.ts';
 import { deletedDataNote } from '../../deployment/list-deleted.ts';
 import { listTenants, type TenantList } from '../../deployment/list-tenants.ts';
@@ -7,6 +8,10 @@ import { toCannotCheck } from '../aws/ask.ts';
 import type { DeployedView } from './checks.ts';
 import { readParts } from './reader.ts';
 
+function cannotCheck(error: unknown): never {
+  throw error instanceof CliError ? toCannotCheck(error) : error;
+}
+
 export function deployedView(world: World, api: Api): DeployedView {
   const { url, region, awsEndpoint: endpoint, credentials } = api.target;
   let tenants: Promise<TenantList> | undefined;
@@ -14,11 +19,10 @@ export function deployedView(world: World, api: Api): DeployedView {
     url,
     parts: readParts({ region, endpoint, credentials }, world.now),
     tenants() {
-      tenants ??= listTenants(api).catch((error) => {
-        throw error instanceof CliError ? toCannotCheck(error) : error;
-      });
+      tenants ??= listTenants(api).catch(cannotCheck);
       return tenants;
     },
+    rootCertificates: (tenantId) => rootCertificates(api, tenantId).catch(cannotCheck),
     deletedData: () => deletedDataNote(api),
     now: world.now,
   };

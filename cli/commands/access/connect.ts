@@ -233,6 +233,7 @@ const takesPermissions = ({ user, usesNoKeys }: Format): boolean => user !== roo
 const restricted: readonly (readonly [keyof ConnectOptions, string, (format: Format) => unknown])[] = [
   ['prefix', '--prefix', takesPermissions],
   ['readOnly', '--read-only', takesPermissions],
+  ['allKeys', '--all-keys', takesPermissions],
   ['name', '--name', (format) => format.kubernetes],
   ['namespace', '--namespace', (format) => format.kubernetes],
   ['clientCaKey', '--client-ca-key', (format) => format.kubernetes?.signs],

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { Option } from 'commander';
 import { accessText, passwordText } from '../../../client/text/users.ts';
-import { allKeys, type Permissions, permissionsText } from '../../../contracts/spec/users.ts';
 import { hashFor, readPassword } from '../../credentials/password.ts';
+import { offNote } from '../../credentials/unrestricted.ts';
 import {
   type PermissionOptions,
   permissionsOf,
@@ -14,20 +14,18 @@ import { table } from '../../output/format.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
-import { confirmChange, planOf } from '../../terminal/confirm-change.ts';
+import { confirmChange, planOf, type Wish } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 
 interface SetOptions extends WaitOptions, ConfirmOptions, PermissionOptions {
   readonly readPrefix?: string[];
   readonly readAll?: boolean;
-  readonly allKeys?: boolean;
   readonly keys: boolean;
   readonly passwordFile?: string;
 }
 
-const offNote = (tenantId: string): string =>
-  `Authentication is off, so every client can do everything. Turn it on: nanny update ${tenantId} --auth on`;
+type UserChange = NonNullable<Wish['users']>[string];
 
 export function defineUsers(define: Define): void {
   define(
@@ -51,20 +49,14 @@ export function defineUsers(define: Define): void {
     },
   );
 
-  const restricting = ['prefix', 'readOnly', 'readPrefix', 'readAll'];
+  const granting = ['prefix', 'readOnly', 'allKeys', 'readPrefix', 'readAll'];
   define<SetOptions>(
     'set <tenant> <user>',
     (command) =>
       withYes(withPermissionOptions(command))
-        .description('create an etcd user, or replace its permissions or its password')
+        .description('create an etcd user, or change its permissions or its password')
         .option('--read-prefix <prefix>', 'also let it read the keys with this prefix (repeatable)', prefixes)
-        .addOption(
-          new Option('--all-keys', 'let it read and write all keys (the default of a new user)').conflicts([
-            ...restricting,
-            'keys',
-          ]),
-        )
-        .addOption(new Option('--no-keys', 'let it use no keys').conflicts(restricting))
+        .addOption(new Option('--no-keys', 'let it use no keys').conflicts(granting))
         .option('--read-all', 'also let it read all keys')
         .option('--password-file <file>', 'file with a new password, for a client without a common name')
         .addOption(timeoutOption())
@@ -72,24 +64,23 @@ export function defineUsers(define: Define): void {
           'after',
           examples(
             'user set acme billing --prefix /billing/ --read-prefix /shared/',
+            'user set acme billing --read-prefix /rates/',
             'user set acme auditor --read-only',
             'user set acme patroni --password-file ./password',
+          ),
+        )
+        .addHelpText(
+          'after',
+          notes(
+            "--prefix, --read-only, --all-keys and --no-keys replace the user's permissions. Without one of these it keeps them, and --read-prefix and --read-all add to them.",
           ),
         ),
     async (context, options, tenantId, user) => {
       const api = await context.api();
-      const { spec } = await api.call('getTenant', { tenantId });
-      const held = Object.hasOwn(spec.users, user) ? spec.users[user] : undefined;
-      const chosen = chosenPermissions(options);
       const { passwordFile } = options;
-      if (held && !chosen && passwordFile === undefined) {
-        throw new UsageError(
-          `User "${user}" exists (${permissionsText(held)}). Specify what to change, such as --prefix /app/ or --all-keys.`,
-        );
-      }
       const password = passwordFile && (await readPassword(resolve(context.world.cwd, passwordFile)));
       const passwordHash = password && (await hashFor(api, tenantId, user, password));
-      await change(context, options, tenantId, user, chosen ?? held ?? allKeys, passwordHash);
+      await change(context, options, tenantId, user, changeOf(options), passwordHash);
     },
   );
 
@@ -108,12 +99,11 @@ export function defineUsers(define: Define): void {
   );
 }
 
-function chosenPermissions(options: SetOptions): Permissions | undefined {
-  if (options.allKeys) return allKeys;
-  if (!options.keys) return {};
-  const own = permissionsOf(options);
-  const more = options.readAll ? [''] : options.readPrefix;
-  return more ? { ...own, read: [...(own?.read ?? []), ...more] } : own;
+function changeOf(options: SetOptions): UserChange {
+  if (!options.keys) return { write: [] };
+  const stated = permissionsOf(options);
+  const read = [...(stated?.read ?? []), ...(options.readAll ? [''] : (options.readPrefix ?? []))];
+  return { ...(stated ?? { keep: true }), ...(read.length > 0 && { read }) };
 }
 
 async function change(
@@ -121,13 +111,16 @@ async function change(
   options: WaitOptions & ConfirmOptions,
   tenantId: string,
   user: string,
-  permissions: Permissions | null,
+  wanted: UserChange,
   passwordHash?: string,
 ): Promise<void> {
   const api = await context.api();
-  const wish = { action: 'users', users: { [user]: permissions } } as const;
-  const [request] = await confirmChange(context, tenantId, wish, await planOf(api, tenantId, wish), options);
-  const users = { [user]: permissions && { ...permissions, ...(passwordHash && { passwordHash }) } };
+  const wish = { action: 'users', users: { [user]: wanted } } as const;
+  const plan = await planOf(api, tenantId, wish);
+  if (plan?.action === 'none' && wanted?.keep && !wanted.read && passwordHash === undefined)
+    throw new UsageError(`User "${user}" exists. Specify what to change, such as --prefix /app/.`);
+  const [request] = await confirmChange(context, tenantId, wish, plan, options);
+  const users = { [user]: wanted && { ...wanted, ...(passwordHash && { passwordHash }) } };
   const answer = await api.call('changeUsers', { tenantId, query: request!.query, body: { users } });
   const { tenant, operation: begun } = answer;
   const operation = begun.endedAt === undefined ? await follow(context, api, begun, options) : begun;

@@ -54,7 +54,7 @@ export function defineApply(define: Define): void {
             'File format:\n  tenants:\n    acme:\n      members: 3\n      storageGiB: 20 GB\n      labels: {team: payments}\n    stage: {}\n' +
             notes(
               'A folder stands for all .yaml, .yml and .json files in it and below it, except for hidden ones.',
-              'Omitted fields keep their values, and so do fields that the control plane has changed by itself, such as a raised quota. "users" replaces all users of its tenant. Tenants that are not in the file are listed but not changed. If the API would refuse any change, nothing is changed and the exit code is 1, also with --dry-run.',
+              'Omitted fields keep their values, and so do fields that the control plane has changed by itself, such as a raised quota. The exception is "users": a user that a file has listed is removed when it is no longer listed. Other users stay. Tenants that are not in the file are listed but not changed. If the API would refuse any change, nothing is changed and the exit code is 1, also with --dry-run.',
             ),
         ),
     apply,
@@ -126,15 +126,9 @@ async function applyAll(
   const begun: Outcome[] = [];
   for (const step of steps) begun.push(await attempt(step, () => send(context, api, step, 0)));
   if (!options.wait) {
-    // etcd gets a change of its users within seconds, and clients depend on it.
-    for (const [index, { operation }] of begun.entries()) {
-      if (operation?.kind !== 'update' || operation.endedAt !== undefined) continue;
-      begun[index] = await attempt(steps[index]!, () => follow(context, api, operation, options));
-    }
-    return begun.map((outcome, index) => {
-      const left = steps[index]!.requests.slice(1).flatMap(({ spec }) => Object.keys(spec));
-      return outcome.error === undefined && left.length > 0 ? { ...outcome, left } : outcome;
-    });
+    for (const [index, step] of steps.entries())
+      begun[index] = await afterAccess(context, api, step, begun[index]!, options);
+    return begun;
   }
   const ended: Outcome[] = [];
   for (const [index, step] of steps.entries()) {
@@ -155,6 +149,27 @@ async function applyAll(
     );
   }
   return ended;
+}
+
+/** etcd gets a change of access within seconds, and clients depend on it. So it is followed even without --wait. */
+async function afterAccess(
+  context: CommandContext,
+  api: Api,
+  step: Step,
+  begun: Outcome,
+  options: ApplyOptions,
+): Promise<Outcome> {
+  let sent = 1;
+  const outcome =
+    begun.operation?.kind !== 'update'
+      ? begun
+      : await attempt(step, async () => {
+          const first = begun.operation!;
+          const ended = first.endedAt === undefined ? await follow(context, api, first, options) : first;
+          return sent < step.requests.length ? send(context, api, step, sent++) : ended;
+        });
+  const left = step.requests.slice(sent).flatMap(({ spec }) => Object.keys(spec));
+  return outcome.error === undefined && left.length > 0 ? { ...outcome, left } : outcome;
 }
 
 async function send(context: CommandContext, api: Api, { tenantId, action, requests }: Step, index: number) {

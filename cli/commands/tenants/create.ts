@@ -16,7 +16,7 @@ import { examples } from '../../output/help-text.ts';
 import { uploadForImport } from '../../snapshot/upload.ts';
 import { CliError, UsageError } from '../../system/errors.ts';
 import type { ConfirmOptions } from '../../terminal/confirm.ts';
-import { confirmChange, effectLines, planOf } from '../../terminal/confirm-change.ts';
+import { confirmChange, effectLines, hasLaterWork, planOf } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecation } from '../../terminal/deprecations.ts';
@@ -41,26 +41,31 @@ async function createOrChange(
   options: CreateOptions,
 ): Promise<{ changed: Changed; isChange: boolean }> {
   const api = await context.api();
-  const put = (query: { ifAbsent?: 'true'; ifPlan?: string }) =>
-    api.call('putTenant', { tenantId, query, body });
-  const isPlain = Object.values(body.spec).every((value) => value === undefined) && !options.ifAbsent;
   try {
-    const changed = await put(isPlain ? {} : { ifAbsent: 'true' });
+    const changed = await api.call('putTenant', { tenantId, query: { ifAbsent: 'true' }, body });
     for (const line of effectLines(changed)) context.progress(line);
     return { changed, isChange: false };
   } catch (error) {
     if (options.ifAbsent || !(error instanceof CliError) || error.code !== 'already-exists') throw error;
   }
-  const wish = { action: 'declare', spec: body.spec } as const;
+  // No option lists users, so this command does not declare that there are none.
+  const put = (query: { ifPlan?: string }, sent = body) =>
+    api.call('putTenant', { tenantId, query: { ...query, keepUsers: 'true' }, body: sent });
+  if (Object.values(body.spec).every((value) => value === undefined))
+    return { changed: await put({}), isChange: false };
+  const wish = { action: 'declare', spec: body.spec, keepUsers: true } as const;
   const plan = await planOf(api, tenantId, wish);
-  if (plan && plan.requests.length > 1) {
+  if (plan && hasLaterWork(plan)) {
     throw new UsageError(
       `Nothing was changed. The version changes in an operation of its own. To run both: nanny update ${tenantId} --wait, with the same options.`,
     );
   }
   if (plan?.action === 'change')
     context.progress(`Tenant "${tenantId}" already exists. Changes: ${changesText('change', plan.changes)}`);
-  const [request] = await confirmChange(context, tenantId, wish, plan, options);
+  const requests = await confirmChange(context, tenantId, wish, plan, options);
+  const request = requests.pop();
+  for (const { spec, query } of requests)
+    await follow(context, api, (await put(query, { ...body, spec })).operation, options);
   // The whole declaration is sent, so that the answer names any operation that still works on it.
   return { changed: await put(request?.query ?? { ifPlan: 'none' }), isChange: request !== undefined };
 }

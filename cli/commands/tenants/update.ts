@@ -9,7 +9,13 @@ import { type Changed, follow, type PaceOptions, progressLine, withPace } from '
 import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
-import { type ConfirmedRequest, confirmChange, planOf, type Wish } from '../../terminal/confirm-change.ts';
+import {
+  type ConfirmedRequest,
+  confirmChange,
+  hasLaterWork,
+  planOf,
+  type Wish,
+} from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
@@ -53,7 +59,7 @@ export function defineUpdate(define: Define): void {
       }
       const wish = wishOf(await withClientCaFiles(context.world, typed), options);
       const plan = await planOf(await context.api(), tenantId, wish);
-      if (plan && plan.requests.length > 1 && !options.wait) {
+      if (plan && hasLaterWork(plan) && !options.wait) {
         throw new UsageError(
           'Nothing was changed. The version changes in an operation of its own, after the scale or resize. Add --wait to run both, or change the version separately.',
         );

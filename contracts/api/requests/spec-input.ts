@@ -206,7 +206,7 @@ export function withDropped(
   for (const [name, { inParts, clearable, formerDefault }] of fieldsOfSpec) {
     // These defaults have changed over time, so applying today's would be a change that nobody has requested.
     if (name === 'version' || formerDefault !== undefined) continue;
-    // A default would lock clients out.
+    // Authentication stays as it is, and the API decides what omitted users mean.
     if (name in accessFields || former[name] === undefined) continue;
     const value = clearable ? null : defaultOf(name, stated);
     if (inParts) {

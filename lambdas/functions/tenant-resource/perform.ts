@@ -13,9 +13,12 @@ const transientCodes = ['recovering', 'conflict', 'members-unhealthy'];
 /** The name may have been reused between the read and this call. */
 const sameTenant = ({ id }: Progress) => ({ ifId: id });
 
+/** The query for a part of the template's spec. */
+const partOf = (progress: Progress) => ({ ...sameTenant(progress), keepUsers: 'true' as const });
+
 /** Sends the next request of the API's plan, which is refused as a whole if a later request would be. */
 export async function put(
-  { wanted: { tenantId, spec } }: Ask,
+  { wanted: { tenantId, spec, keepUsers } }: Ask,
   before: Progress,
   { api, log }: { readonly api: ApiClient; readonly log: Log },
 ): Promise<Progress> {
@@ -23,11 +26,14 @@ export async function put(
   const query = sameTenant(progress);
   let isReached = false;
   try {
-    const { requests } = await api.call('planTenant', { tenantId, query, body: { action: 'declare', spec } });
+    const wish = { action: 'declare', spec, keepUsers } as const;
+    const { requests } = await api.call('planTenant', { tenantId, query, body: wish });
     isReached = requests.length === 0;
     // If nothing differs, the answer to the whole spec names the operation that still works on it.
     const next = { spec: requests[0]?.spec ?? spec };
-    const { status, body } = await api.exchange(requestFor('putTenant', { tenantId, query, body: next }));
+    const { status, body } = await api.exchange(
+      requestFor('putTenant', { tenantId, query: partOf(progress), body: next }),
+    );
     for (const { code, message } of body.effects) log.info(message, { tenantId, effect: code });
     const effects = [
       ...(progress.effects ?? []),
@@ -63,6 +69,6 @@ export async function unprotect(ask: Ask, before: Progress, api: ApiClient): Pro
   const tenantId = ask.kind === 'delete' ? ask.physicalId : ask.wanted.tenantId;
   const { answer: _, ...progress } = before;
   const body = { spec: { deletionProtection: false } };
-  await api.call('putTenant', { tenantId, query: sameTenant(progress), body });
+  await api.call('putTenant', { tenantId, query: partOf(progress), body });
   return progress;
 }

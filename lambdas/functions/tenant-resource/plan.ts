@@ -11,6 +11,8 @@ export interface WantedTenant {
   readonly tenantId: string;
   /** The fields that the template states, and the defaults of those that it no longer states. */
   readonly spec: Readonly<Record<string, unknown>>;
+  /** Whether the declared users stay if `spec` has no `users`. */
+  readonly keepUsers?: boolean;
   /** Whether an existing tenant may be adopted. */
   readonly adopt: boolean;
   readonly finalBackup: boolean;

@@ -64,7 +64,8 @@ export function readRequest(event: CustomResourceEvent): Request {
     return { ask: { kind: 'delete', wanted: wanted, physicalId }, credentials };
   const ask: Ask = { kind: 'update', wanted: wanted, physicalId };
   if (isNew(ask)) return { ask, credentials };
-  if (isPackageUpgrade(event)) return { ask: { ...ask, wanted: { ...wanted, spec: {} } }, credentials };
+  if (isPackageUpgrade(event))
+    return { ask: { ...ask, wanted: { ...wanted, spec: {}, keepUsers: true } }, credentials };
   const former = reviveSpec((event.OldResourceProperties.Spec ?? {}) as Record<string, unknown>);
   return { ask: { ...ask, wanted: { ...wanted, spec: withDropped(stated, former) } }, credentials };
 }

@@ -5,7 +5,7 @@ import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
-import { accessSchema, withOwnUser } from './client-user.ts';
+import { accessSchema } from './client-user.ts';
 import { type CredentialsDeps, keepCredentials, storedIn, type Where } from './credentials.ts';
 import { lookUp } from './look-up.ts';
 import { observe } from './observe.ts';
@@ -109,11 +109,8 @@ async function advance(
     const keptBecause = ask.kind === 'delete' ? await reasonToKeep(event, tenant, deps) : undefined;
     const move = plan(ask, { ...seen, whose, keptBecause }, progress, deps.roleName, deps.clock.now());
     switch (move.do) {
-      case 'put': {
-        const held = await storedIn(deps.vault, credentials.SecretArn);
-        const spec = withOwnUser(ask.wanted.spec, tenant?.spec, credentials, held);
-        return { progress: await put({ ...ask, wanted: { ...ask.wanted, spec } }, progress, deps) };
-      }
+      case 'put':
+        return { progress: await put(ask, progress, deps) };
       case 'delete':
         return { progress: await remove(ask, progress, deps.api) };
       case 'release':

@@ -138,7 +138,7 @@ export interface TenantSpecProps {
    */
   readonly auth?: 'on' | 'off';
   /**
-   * Up to 250 etcd users, each with up to 16 prefixes to `read`, and to `write` and read: `{"app": {"write": ["/app/"]}}`. The prefix `""` means all keys. A change replaces all users, including those that a first certificate has created; `nanny user` changes individual ones.
+   * Up to 250 etcd users, each with up to 16 prefixes to `read`, and to `write` and read: `{"app": {"write": ["/app/"]}}`. The prefix `""` means all keys. A request replaces the declared users, and keeps those that certificates or `nanny user set` have created.
    * @default {}
    */
   readonly users?: Readonly<Record<string, { readonly read?: ReadonlyArray<string>; readonly write?: ReadonlyArray<string> }>>;

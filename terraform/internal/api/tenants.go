@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -44,6 +45,8 @@ type Tenant struct {
 	Spec      map[string]any `json:"spec"`
 	Operation *Operation     `json:"operation"`
 	Deferred  []Operation    `json:"aside"`
+	// DeclaredUsers names the users of Spec that a declaration has listed.
+	DeclaredUsers []string `json:"declaredUsers"`
 	// Its message is empty unless the tenant runs or names a deprecated etcd version.
 	Deprecation struct {
 		Message string `json:"message"`
@@ -54,6 +57,18 @@ type Tenant struct {
 }
 
 func (t Tenant) Ref() Ref { return Ref{t.Name, t.ID} }
+
+// Declared returns the spec without the users that certificates or the CLI have created.
+func (t Tenant) Declared() map[string]any {
+	all, _ := t.Spec["users"].(map[string]any)
+	users, declared := map[string]any{}, map[string]any{}
+	for _, name := range t.DeclaredUsers {
+		users[name] = all[name]
+	}
+	maps.Copy(declared, t.Spec)
+	declared["users"] = users
+	return declared
+}
 
 // Change is the response to a PUT or a PATCH. Operation is an earlier one unless Accepted is true.
 type Change struct {
@@ -71,6 +86,8 @@ type Wish struct {
 	Spec       map[string]any `json:"spec"`
 	KeepHigher bool           `json:"keepHigher,omitempty"`
 	WhenIdle   bool           `json:"whenIdle,omitempty"`
+	// Plan sets KeepUsers, because a wish has only some fields of the configuration.
+	KeepUsers bool `json:"keepUsers"`
 }
 
 // Plan says what a wish would do (docs/reference/api.md#plans).
@@ -118,6 +135,7 @@ func (c *Client) Create(ctx context.Context, name string, spec map[string]any) (
 
 // Plan changes nothing. Its error is the one that the requests would get.
 func (c *Client) Plan(ctx context.Context, ref Ref, wish Wish) (plan Plan, err error) {
+	wish.KeepUsers = true
 	_, err = c.call(ctx, http.MethodPost, ref.path("/plan", nil), wish, &plan)
 	plan.IsExact = wish.Action == "change"
 	return plan, err
@@ -125,9 +143,9 @@ func (c *Client) Plan(ctx context.Context, ref Ref, wish Wish) (plan Plan, err e
 
 // Send changes the fields of the request. It fails with the code plan-changed if the request's plan no longer holds.
 func (c *Client) Send(ctx context.Context, ref Ref, request Request, isExact bool) (change Change, err error) {
-	method, query := http.MethodPut, url.Values{}
+	method, query := http.MethodPut, url.Values{"keepUsers": {"true"}}
 	if isExact {
-		method = http.MethodPatch
+		method, query = http.MethodPatch, url.Values{}
 	}
 	if request.IfPlan != "" {
 		query.Set("ifPlan", request.IfPlan)

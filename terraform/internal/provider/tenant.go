@@ -48,7 +48,7 @@ var (
 
 // store saves the values with the tenant's status. Unknown values are taken from the tenant.
 func store(state *tfsdk.State, values spec.Values, tenant api.Tenant) {
-	values, actual := maps.Clone(values), spec.Actual(tenant.Spec)
+	values, actual := maps.Clone(values), spec.Actual(tenant.Declared())
 	for name, value := range actual {
 		if values[name] == unknown {
 			values[name] = value
@@ -192,7 +192,7 @@ func (r tenantResource) Update(ctx context.Context, req resource.UpdateRequest, 
 		if tenant, err = r.change(ctx, tenant, request, plan.IsExact, &resp.Diagnostics); err != nil {
 			// Store only the values that the tenant has, so that the next plan shows the others.
 			report(&resp.Diagnostics, summary, err)
-			for name, actual := range spec.Actual(tenant.Spec) {
+			for name, actual := range spec.Actual(tenant.Declared()) {
 				if reflect.DeepEqual(actual, planned[name]) {
 					prior[name] = actual
 				}

@@ -171,7 +171,7 @@ func outdated(what string) error {
 // compare returns the tenant's values of the fields whose stored values it does not satisfy, and a note on each value
 // that stays higher. It asks about each field separately, because a refusal then means that this field differs.
 func (r tenantResource) compare(ctx context.Context, tenant api.Tenant, stored spec.Values, fields []spec.Field) (drift spec.Values, raised []string, err error) {
-	drift, actual := spec.Values{}, spec.Actual(tenant.Spec)
+	drift, actual := spec.Values{}, spec.Actual(tenant.Declared())
 	for _, f := range fields {
 		value := stored[f.Name]
 		if value == nil && actual[f.Name] != nil {

@@ -13,13 +13,15 @@ import (
 	"etcd-nanny/terraform/internal/spec"
 )
 
-func TestUsersSurviveTheState(t *testing.T) {
+func TestOnlyDeclaredUsersReachTheState(t *testing.T) {
 	ctx := context.Background()
 	var described resource.SchemaResponse
 	tenantResource{}.Schema(ctx, resource.SchemaRequest{}, &described)
 	state := tfsdk.State{Raw: tftypes.NewValue(described.Schema.Type().TerraformType(ctx), nil)}
 	users := spec.Values{"app": spec.Values{"write": []any{"/app/"}}, "read": spec.Values{}}
-	store(&state, spec.Values{"users": unknown}, api.Tenant{Spec: map[string]any{"users": users}})
+	all := spec.Values{"app": users["app"], "read": users["read"], "undeclared": spec.Values{}}
+	tenant := api.Tenant{Spec: map[string]any{"users": all}, DeclaredUsers: []string{"app", "read"}}
+	store(&state, spec.Values{"users": unknown}, tenant)
 	if got := decodeObject(state.Raw)["users"]; !reflect.DeepEqual(got, users) {
 		t.Errorf("got %v", got)
 	}

@@ -32,8 +32,8 @@ func TestPlan(t *testing.T) {
 		{"an omitted version stays", nil, tenant(nil), "version", "3.6.1"},
 		{"an omitted gRPC mode stays", nil, tenant(nil), "grpc", "shared"},
 		{"omitted authentication stays", nil, tenant(nil), "auth", "off"},
-		{"omitted users stay", nil, tenant(Values{"users": writer}), "users", writer},
-		{"a new tenant's users are not known", nil, nil, "users", Unknown{}},
+		{"omitted users are removed", nil, tenant(Values{"users": writer}), "users", Values{}},
+		{"a new tenant has no declared users", nil, nil, "users", Values{}},
 		{"an empty map removes the users", Values{"users": Values{}}, tenant(Values{"users": writer}), "users", Values{}},
 		{"a removed argument returns to its default", nil, tenant(Values{"members": 5.0}), "members", 3.0},
 		{"the disk follows the volume", Values{"volume": "ephemeral"}, nil, "storage_gib", 21.0},
@@ -52,7 +52,8 @@ func TestChanged(t *testing.T) {
 		config, prior Values
 		want          string
 	}{
-		{"kept values are not sent", Values{"members": 5.0}, Values{"users": writer}, `{"members":5}`},
+		{"kept values are not sent", Values{"members": 5.0}, Values{"auth": "on"}, `{"members":5}`},
+		{"a removed argument removes its users", nil, Values{"users": writer}, `{"users":{}}`},
 		{"users are sent whole", Values{"users": Values{"app": Values{"read": []any{""}}, "scraper": Values{}}}, nil, `{"users":{"app":{"read":[""]},"scraper":{}}}`},
 		{"stated users accompany a change of auth", Values{"auth": "on", "users": Values{}}, nil, `{"auth":"on","users":{}}`},
 		{"omitted users do not", Values{"auth": "on"}, nil, `{"auth":"on"}`},

@@ -98,6 +98,20 @@ const finding = async (id: string, changed: Recorded): Promise<Finding> =>
   (await check(changed, '--json')).json.findings.find((one: Finding) => one.id === id);
 
 describe('nanny check', () => {
+  test("names the holders of root's certificates, and warns of a tenant without authentication", async () => {
+    await world.run(['cert', 'issue', 'acme', '--user', 'root']);
+    const [{ requestedBy }] = await world.api.store.listClients('acme');
+    expect(await finding('authentication', {})).toMatchObject({
+      level: 'ok',
+      says: `on in every tenant; root has valid certificates in acme (${requestedBy})`,
+    });
+    await world.run(['update', 'acme', '--auth', 'off', '--yes']);
+    expect(await finding('authentication', {})).toMatchObject({
+      level: 'warning',
+      remedy: expect.stringContaining('nanny update acme --auth on'),
+    });
+  });
+
   test('finds no problem in a healthy deployment, and says what cdk destroy would leave', async () => {
     const { code, out, err } = await check();
     expect([err, out.replace(world.url, 'https://api')]).toMatchInlineSnapshot(`
@@ -116,9 +130,10 @@ describe('nanny check', () => {
       - Second site          none: the backups exist only in this Region
       - Deleted tenants      none has backups
       ✓ Certificates         every tenant's CA is valid for 90 days or more; no client certificate or client CA needs renewal
+      ✓ Authentication       on in every tenant
       - Removal              cdk destroy is blocked by 1 tenant and the protection of 2 stacks, and leaves DynamoDB Table table-1, S3 Bucket backups-1
 
-      All 10 checks passed.",
+      All 11 checks passed.",
       ]
     `);
     expect(code).toBe(0);

@@ -10,7 +10,7 @@ async function withTenant(spec = {}) {
   await world.send('PUT', path, { spec: { users, ...spec } });
   await world.finishCreation('acme');
   const ask = (wish) => world.send('POST', `${path}/plan`, wish);
-  const plan = async (wish) => (await ask(wish)).body;
+  const plan = async (wish) => (await ask({ keepUsers: true, ...wish })).body;
   const specNow = async () => (await world.send('GET', path)).body.spec;
   return { world, ask, plan, specNow };
 }
@@ -139,6 +139,8 @@ describe('a plan', () => {
     await world.send('PATCH', path, { spec: { version: '3.6' } });
     const wish = { action: 'declare', spec: { members: 5 } };
     expect((await plan(wish)).code).toBe('operation-under-way');
+    const afterAccess = { ...wish, spec: { auth: 'off', members: 5 } };
+    expect((await plan(afterAccess)).code).toBe('operation-under-way');
     expect(codesOf(await plan({ ...wish, whenIdle: true }))).toEqual(['raises-price']);
     const twoSteps = { action: 'declare', spec: { version: '3.7' }, whenIdle: true };
     expect((await plan(twoSteps)).code).toBe('operation-under-way');
@@ -159,7 +161,10 @@ describe('a plan', () => {
       const [record, before] = [await world.store.get('acme'), await specNow()];
       const { body: plan } = await ask({ action, spec });
       expect(await world.store.get('acme')).toEqual(record);
-      const query = `?ifPlan=${plan.requests?.[0]?.ifPlan ?? 'none'}`;
+      // After the change of access, the whole spec has only the changes of the last request.
+      for (const first of plan.requests?.slice(0, -1) ?? [])
+        await world.send('PATCH', `${path}?ifPlan=${first.ifPlan}`, { spec: first.spec });
+      const query = `?ifPlan=${plan.requests?.at(-1)?.ifPlan ?? 'none'}`;
       const { body } = await world.send(action === 'change' ? 'PATCH' : 'PUT', path + query, { spec });
       expect([body.code, body.problems]).toEqual([plan.code, plan.problems]);
       const changed = (plan.changes ?? []).map(({ field, to }) => [field, to ?? undefined]);

@@ -39,22 +39,47 @@ test('stated users keep the client, and a deploy waits until etcd has them', asy
 });
 
 test('the previous user outlasts the deploy that changes the client', async () => {
-  await world.create(template({ users: billing }));
-  await world.update(template({ users: billing }, 'billing'), template({ users: billing }));
+  await world.create(template());
+  await world.update(template({ users: billing }, 'billing'), template());
   expect([stored().user, await users()]).toEqual(['billing', { ...billing, client: all }]);
 });
 
-test('dropping users and auth from the template changes neither', async () => {
-  const stated = template({ auth: 'on', users: { client: { read: ['/a/'] }, ...billing } });
-  await world.create(stated);
-  expect(await world.update(template(), stated)).toMatchObject(success);
-  expect((await record()).spec).toMatchObject(stated.Spec);
+test('dropping users and auth from the template removes the stated users, and nothing else', async () => {
+  const stated = template({ auth: 'on', users: billing });
+  await world.create(template());
+  await world.update(stated, template());
+  const answer = await world.update(template(), stated);
+  expect(answer).toMatchObject({ ...success, Reason: expect.stringContaining('removes-access') });
+  expect([(await record()).spec.auth, await users()]).toEqual(['on', { client: all }]);
 });
 
-test('turning authentication on with stated users gives the client a user', async () => {
-  await world.create(template({ auth: 'off' }));
-  const answer = await world.update(template({ auth: 'on', users: billing }), template({ auth: 'off' }));
-  expect([answer, await users()]).toMatchObject([success, { ...billing, client: all }]);
+test('a change of another field, or an upgrade of the package, keeps the stated users', async () => {
+  const Spec = { users: billing };
+  await world.create(template(Spec, 'root'));
+  await world.update(template(Spec), template(Spec, 'root'));
+  expect(await users()).toEqual(billing);
+  expect(await world.update(template({ ...Spec, members: '5' }), template(Spec))).toMatchObject(success);
+  expect(await users()).toEqual(billing);
+});
+
+test('a template that restricts a user has to state the permissions of its own client', async () => {
+  expect(await world.create(template({ users: billing }))).toMatchObject({
+    Status: 'FAILED',
+    Reason: expect.stringMatching(/has no user "client".*list it in the spec's "users"/),
+  });
+  expect(await users()).toEqual(billing);
+});
+
+test('turning authentication on gives the client a user, unless the template restricts others', async () => {
+  const off = template({ auth: 'off' });
+  await world.create(off);
+  const refused = await world.update(template({ auth: 'on', users: billing }), off);
+  expect(refused).toMatchObject({
+    Status: 'FAILED',
+    Reason: expect.stringContaining('"users" lacks client'),
+  });
+  const answer = await world.update(template({ auth: 'on' }), off);
+  expect([answer, await users()]).toMatchObject([success, { client: all }]);
 });
 
 test('neither a renewal nor a deploy brings a removed user back', async () => {

@@ -4,7 +4,7 @@ import { createResourceWorld, type ResourceWorld } from './world.ts';
 let world: ResourceWorld;
 beforeEach(async () => {
   world = createResourceWorld();
-  world.whileWaiting(() => world.settle('acme'));
+  world.whileWaiting(() => world.settle('acme').then(world.sweepUsers));
   await world.create();
 });
 

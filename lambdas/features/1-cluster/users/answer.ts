@@ -107,10 +107,12 @@ function appliedOf(
 function outcomesOf(
   { users }: TenantRecord,
   ordered: TenantRecord,
-  { deleted }: UsersAnswer,
+  { deleted, foreign }: UsersAnswer,
   hasOpenWatches: boolean,
 ): UsersState['waiting'] {
-  const failed = requestsOf(ordered).filter(({ name }) => deleted.includes(name));
+  // The switch offers a user to each holder of a certificate, and is content with one that etcd has already.
+  const unchanged = [...deleted, ...(isSwitchRequested(ordered) ? [] : foreign)];
+  const failed = requestsOf(ordered).filter(({ name }) => unchanged.includes(name));
   return users?.waiting?.map((entry) => {
     const isAnswered = ordered.users?.waiting?.some(({ operationId }) => operationId === entry.operationId);
     if (entry.outcome !== undefined || !isAnswered) return entry;

@@ -14,6 +14,8 @@ import { remembering, type StoredUser, withState, withStoredUsers } from './stor
 /** With `permissions`, the user gets exactly these and loses its other roles. Without, it keeps both. */
 export interface UserChange {
   readonly permissions?: Permissions | undefined;
+  /** The user keeps its other roles despite `permissions`. */
+  readonly keepsRoles?: boolean | undefined;
   readonly passwordHash?: string | undefined;
 }
 
@@ -50,7 +52,7 @@ function partsOf(tenant: TenantRecord, name: string, state: UserState, change: U
   const isReplaced = state === 'leaving';
   return [
     ...(permissions || isCreated ? (['permissions'] as const) : []),
-    ...(permissions || isReplaced ? (['roles'] as const) : []),
+    ...((permissions && !change.keepsRoles) || isReplaced ? (['roles'] as const) : []),
     ...(passwordHash || isReplaced ? (['password'] as const) : []),
   ];
 }
@@ -71,6 +73,7 @@ function takesReadingAway(tenant: TenantRecord, name: string, change: UserChange
     change.passwordHash !== password &&
     (password !== undefined || !isOwn);
   if (change === null || replacesPassword) return hasOthers || held.length > 0;
+  if (change.keepsRoles) return false;
   return change.permissions !== undefined && (hasOthers || losesReading(held, grantsFor(change.permissions)));
 }
 

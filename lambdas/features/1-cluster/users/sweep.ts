@@ -92,7 +92,7 @@ async function closeWatches(deps: Deps, known: TenantRecord): Promise<TenantReco
 }
 
 const deletedText =
-  'Nothing was changed, because the user has been deleted in etcd. To create it again, state its permissions.';
+  'Nothing was changed, because the user has just been deleted or made in etcd itself. See "nanny user list", and try again.';
 
 /** An operation is closed before it leaves the record. */
 async function endOperations(deps: Deps, tenant: TenantRecord): Promise<void> {

@@ -1,19 +1,31 @@
 // What a change of the spec's fields `auth` and `users` needs besides the write of the spec.
 
-import type { SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
+import { listed } from '../../../../contracts/api/amounts.ts';
+import { changedFields, type SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
+import { rootHoldersText } from '../../../../contracts/api/wording/users.ts';
+import { accessFields } from '../../../../contracts/spec/access-fields.ts';
+import type { FieldName } from '../../../../contracts/spec/spec.ts';
 import { allKeys, rootUser, type Users } from '../../../../contracts/spec/users.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import type { Context } from '../../../api-kit/endpoint.ts';
 import { record, requestReconcile } from '../../../api-kit/operations.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
+import { wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
 import { ended } from '../../../features/1-cluster/operations/ended.ts';
 import { withAccessRequested, withOffered, withUsers } from '../../../features/1-cluster/users/changes.ts';
+import {
+  adoptedUsers,
+  declaredUsers,
+  usersAfter,
+  withDeclared,
+} from '../../../features/1-cluster/users/declared.ts';
 import {
   isWaiting,
   requireApplicable,
   withOperationWaiting,
 } from '../../../features/1-cluster/users/routes/changeable.ts';
+import { restrictsAny } from '../../../features/1-cluster/users/routes/new-user.ts';
 import { isRemoved, passwordOf, permissionsOf } from '../../../features/1-cluster/users/state.ts';
 import { readNewerDescriptor } from '../../../features/2-records/backup/steps/newer-descriptor.ts';
 import { lostUntil } from '../../../features/2-records/certificates/routes/list-credentials.ts';
@@ -22,10 +34,29 @@ import type { Operation } from '../../../model/operation.ts';
 import type { ClientRecord } from '../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
+export const givesAccess = (name: string): boolean => name in accessFields;
+
+/** A whole declaration without `users` lists no user. */
+export const withOmittedUsers = (input: SpecInput, tenant: TenantRecord): SpecInput =>
+  input.users === undefined && declaredUsers(tenant).length > 0 ? { ...input, users: {} } : input;
+
+/** In a request, `users` has only the declared users. In the spec, it has the others too. */
+export const withAllUsers = (input: SpecInput, tenant: TenantRecord): SpecInput =>
+  input.users === undefined ? input : { ...input, users: usersAfter(tenant, input.users) };
+
+/** The fields that a request changes. Declaring an existing user changes `users`, even with the same permissions. */
+export function fieldsChangedBy(input: SpecInput, tenant: TenantRecord): FieldName[] {
+  const names = changedFields(withAllUsers(input, tenant), wantedSpec(tenant));
+  const adopts = adoptedUsers(tenant, Object.keys(input.users ?? {})).length > 0;
+  return adopts && !names.includes('users') ? [...names, 'users'] : names;
+}
+
 /** The clients that can use a tenant while its authentication is off. */
 export interface Holders {
   /** The valid certificates, except for those of root. */
   readonly certificates: readonly ClientRecord[];
+  /** The valid certificates of root. */
+  readonly administrators: readonly ClientRecord[];
   /** Until then, certificates that are not on record may be valid. */
   readonly unlistedUntil: string | null;
 }
@@ -34,10 +65,12 @@ export interface Holders {
 export async function holdersFor(deps: ApiDeps, tenant: TenantRecord, { auth }: SpecInput) {
   if (auth !== 'on' || tenant.spec.auth === 'on') return undefined;
   const [clients, unlistedUntil] = await Promise.all([clientsOf(deps, tenant), lostUntil(deps, tenant)]);
-  const certificates = clients
-    .filter(({ serialNumber }) => !Object.hasOwn(tenant.pki?.revoked?.certificates ?? {}, serialNumber))
-    .filter(({ user, commonName }) => user !== rootUser || commonName === false);
-  return { certificates, unlistedUntil } satisfies Holders;
+  const valid = clients.filter(
+    ({ serialNumber }) => !Object.hasOwn(tenant.pki?.revoked?.certificates ?? {}, serialNumber),
+  );
+  const isOfRoot = ({ user, commonName }: ClientRecord) => user === rootUser && commonName !== false;
+  const certificates = valid.filter((each) => !isOfRoot(each));
+  return { certificates, administrators: valid.filter(isOfRoot), unlistedUntil } satisfies Holders;
 }
 
 /** A record that was restored to an earlier time would give etcd its earlier users. @throws ApiError */
@@ -57,13 +90,20 @@ interface AccessChange {
   /** The record with the new spec. */
   readonly after: TenantRecord;
   readonly input: SpecInput;
+  /** The fields that the request sets. */
+  readonly names: readonly FieldName[];
   readonly holders: Holders | undefined;
   readonly operation: Operation;
 }
 
 /** @returns the record to save, and what to add to the description of the change @throws ApiError */
-export function withAccessChange({ before, after, input, holders, operation }: AccessChange, now: Date) {
-  const noted = withAccessRequested(after, before);
+export function withAccessChange(
+  { before, after, input, names, holders, operation }: AccessChange,
+  now: Date,
+) {
+  const requested = withAccessRequested(after, before, { auth: names.includes('auth') });
+  const noted = input.users === undefined ? requested : withDeclared(requested, input.users);
+  const adopted = adoptedUsers(before, Object.keys(input.users ?? {}));
   const isSwitch = holders !== undefined && before.spec.auth === 'off';
   const { tenant, notes } = isSwitch
     ? withHolders(noted, holders, input.users)
@@ -71,19 +111,19 @@ export function withAccessChange({ before, after, input, holders, operation }: A
   requireApplicable(tenant);
   return {
     tenant: operation.kind === 'update' ? withOperationWaiting(tenant, operation, now) : tenant,
-    notes,
+    notes: [...(adopted.length > 0 ? [`now declared: ${listed(adopted)}`] : []), ...notes],
   };
 }
 
 /** Gives each holder of a certificate a user, so that turning authentication on locks none of them out. */
 function withHolders(
   tenant: TenantRecord,
-  { certificates, unlistedUntil }: Holders,
+  { certificates, administrators, unlistedUntil }: Holders,
   stated: Users | undefined,
 ) {
   const { tenantId, spec, users } = tenant;
-  const refusal = (reason: string) =>
-    new ApiError('conflict', `Authentication stays off for "${tenantId}": ${reason}`);
+  const refusal = (reason: string, code: 'conflict' | 'invalid-request' = 'conflict') =>
+    new ApiError(code, `Authentication stays off for "${tenantId}": ${reason}`);
   if (activityOf(tenant).name === 'hibernated' && users?.applied === undefined)
     throw refusal(`its etcd may have users of its own. Wake it first: nanny wake ${tenantId} --wait`);
 
@@ -100,9 +140,10 @@ function withHolders(
     );
   }
   const names = namesOf(missing);
-  if (stated !== undefined && names.length > 0)
+  if (restrictsAny(stated ?? {}) && names.length > 0)
     throw refusal(
       `"users" lacks ${names.join(', ')}, who hold valid certificates. Add them, or revoke those.`,
+      'invalid-request',
     );
 
   const scrapesOnly = (name: string) => missing.every(({ user, noKeys }) => user !== name || noKeys);
@@ -119,6 +160,7 @@ function withHolders(
   const notes = [
     ...(names.length > 0 ? [`users are created for the certificates of ${names.join(', ')}`] : []),
     ...(unknown.length > 0 ? [`no users are created for ${unknown.join(', and ')}`] : []),
+    ...(administrators.length > 0 ? [rootHoldersText(administrators)] : []),
   ];
   return { tenant: names.length > 0 ? withOffered(withUsers(tenant, added), names) : tenant, notes };
 }

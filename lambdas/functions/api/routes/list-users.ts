@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { plural } from '../../../../contracts/api/amounts.ts';
-import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { meaningOfUsers } from '../../../../contracts/spec/users.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
+import { declaredUsers } from '../../../features/1-cluster/users/declared.ts';
 import {
   hasReachedEtcd,
   isApplied,
@@ -68,12 +68,12 @@ export const getUsers = endpoint({
 });
 
 function usersOf(tenant: TenantRecord): z.infer<typeof userSchema>[] {
-  const { declared = [], applied } = tenant.users ?? {};
+  const [declared, applied] = [declaredUsers(tenant), tenant.users?.applied];
   const managed = meaningOfUsers(tenant.spec.users).map((user) => {
     const { roles = [], access = [] } = otherAccessOf(tenant, user.name) ?? {};
     return {
       ...user,
-      owner: declared.includes(fnv1a(user.name)) ? ('declaration' as const) : ('request' as const),
+      owner: declared.includes(user.name) ? ('declaration' as const) : ('request' as const),
       roles,
       otherAccess: access,
       existsInEtcd: hasReachedEtcd(tenant, user.name),

@@ -8,6 +8,7 @@ import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { isResting } from '../../../engine/activity-of.ts';
 import { opensFor, wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
+import { adoptedUsers, declaredUsers } from '../../../features/1-cluster/users/declared.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { effectsOf } from './plan-effects.ts';
 import type { Effect, FieldChange } from './plan-schema.ts';
@@ -45,11 +46,15 @@ export function outcomeOf(
   if (before === undefined) return { ...creation, effects };
   const [from, to] = [wantedSpec(before), wantedSpec(after)];
   const all = Object.fromEntries(fieldsOfSpec.map(([name]) => [name, to[name] ?? null]));
-  const changes = changedFields(all, from).map((field) => ({
+  const adopted = adoptedUsers(before, declaredUsers(after));
+  const fields = new Set(changedFields(all, from));
+  if (adopted.length > 0) fields.add('users');
+  const changes = [...fields].map((field) => ({
     field,
     from: from[field] ?? null,
     to: to[field] ?? null,
     ...timeOf(field, after, now),
+    ...(field === 'users' && adopted.length > 0 && { adopted }),
   }));
   // The price and the number of expiring snapshots drift without any change. Interruptions follow from the changes, or
   // from a password, which a plan does not know.
@@ -68,12 +73,12 @@ function timeOf(field: FieldName, after: TenantRecord, now: Date): Pick<FieldCha
 }
 
 /** Of labels and users, only the entries that change count, so that others can change theirs meanwhile. */
-function essenceOf({ field, from, to }: FieldChange): unknown {
+function essenceOf({ field, from, to, adopted }: FieldChange): unknown {
   if (field !== 'labels' && field !== 'users') return [field, to];
   const [before, after] = [new Map(Object.entries(from ?? {})), new Map(Object.entries(to ?? {}))];
   const names = [...new Set([...before.keys(), ...after.keys()])].sort();
   const changed = names.filter((name) => !isSameValue(before.get(name), after.get(name)));
-  return [field, changed.map((name) => [name, before.get(name), after.get(name)])];
+  return [field, changed.map((name) => [name, before.get(name), after.get(name)]), adopted];
 }
 
 /**

@@ -3,12 +3,13 @@ import { compareValues } from '../../../../contracts/api/requests/adjustments.ts
 import type { VersionCatalog } from '../../../../contracts/api/requests/choose-version.ts';
 import { keptValues } from '../../../../contracts/api/requests/declaration.ts';
 import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
-import { changedFields, readSpec, type SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
+import { readSpec, type SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
 import { readFields } from '../../../../contracts/api/values/fields.ts';
 import type { FieldProblem } from '../../../../contracts/lib/errors.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../../contracts/spec/spec.ts';
 import { deferredOf, wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { fieldsChangedBy, givesAccess, withOmittedUsers } from './access-change.ts';
 import type { Plan } from './plan-schema.ts';
 
 export interface Requests {
@@ -38,14 +39,14 @@ export function requestsToDeclare(
   tenant: TenantRecord,
   raw: unknown,
   versions: VersionCatalog,
-  keepHigher = false,
+  { keepHigher, keepUsers }: Partial<Record<'keepHigher' | 'keepUsers', boolean | undefined>>,
 ): Requests {
   const spec = wantedSpec(tenant);
   const { input, problems } = readWanted(raw, versions);
   const adjusted = keptValues(input, { ...tenant, spec });
   const kept: typeof adjusted = { ...adjusted, ...(keepHigher && higherValues(input, spec)) };
-  const wanted = { ...input, ...kept };
-  const changed = changedFields(wanted, spec);
+  const wanted = { ...(keepUsers ? input : withOmittedUsers(input, tenant)), ...kept };
+  const changed = fieldsChangedBy(wanted, tenant);
   // A declaration may repeat a value that no request can set now, such as a version that is no longer offered.
   const fieldOf = ({ field }: FieldProblem) => field.split('.')[1];
   const held = readSpec(
@@ -70,16 +71,24 @@ export function requestsToDeclare(
 export function requestsToChange(tenant: TenantRecord, raw: unknown, versions: VersionCatalog): Requests {
   const { input, problems } = readWanted(raw, versions);
   refuseProblems(problems);
-  const changed = changedFields(input, wantedSpec(tenant));
+  const changed = fieldsChangedBy(input, tenant);
   const isPatching = tenant.operation?.kind === 'patch' || deferredOf(tenant, 'patch') !== undefined;
   // The current version would ask for the newest image, which is no change of the spec.
   const sent = only(input, (name) => name !== 'version' || isPatching || changed.includes(name));
   return { specs: inOrder(sent, changed), kept: [] };
 }
 
-/** A version changes alone (`workFor`), and last. */
+/**
+ * A change of access comes before work on the members, so that it has an operation that reports its outcome. A version
+ * changes alone (`workFor`), and last.
+ */
 function inOrder(input: SpecInput, changed: readonly FieldName[]): SpecInput[] {
-  const { version, ...others } = input;
-  const isMixed = changed.includes('version') && changed.some((name) => name !== 'version' && isWork(name));
-  return isMixed ? [others, { version }] : [input];
+  const work = changed.filter(isWork);
+  if (work.length === 0) return [input];
+  const isLast = (name: FieldName) => name === 'version' && work.includes(name) && work.length > 1;
+  return [
+    only(input, givesAccess),
+    only(input, (name) => !givesAccess(name) && !isLast(name)),
+    only(input, isLast),
+  ].filter((spec) => Object.keys(spec).length > 0);
 }

@@ -22,6 +22,10 @@ const fieldChangeSchema = z.strictObject({
     .describe(
       'At once, during an operation on the members, in the maintenance window, or when the tenant wakes.',
     ),
+  adopted: z
+    .array(z.string())
+    .optional()
+    .describe('With `users`: the existing users that a declaration lists for the first time.'),
   notBefore: isoTimeSchema.optional().describe('With `window`: when it opens.'),
 });
 
@@ -44,7 +48,7 @@ export const planSchema = z.strictObject({
   requests: z
     .array(z.strictObject({ spec: z.record(z.string(), z.unknown()), ifPlan: z.string() }))
     .describe(
-      'What to send, each after the operation of the previous one has ended. Send `labelChanges` or `users` with the first.',
+      'What to send, each after the operation of the previous one has ended. Send `labelChanges` or `users` with the first. With `putTenant`, add `keepUsers=true`.',
     ),
 });
 

@@ -3,15 +3,17 @@ import type { VersionCatalog } from '../../../../contracts/api/requests/choose-v
 import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
 import { type SpecInput, specInputSchema } from '../../../../contracts/api/requests/spec-input.ts';
 import type { FieldName } from '../../../../contracts/spec/spec.ts';
-import { managedUserSchema, permissionsSchema } from '../../../../contracts/spec/users.ts';
+import { managedUserSchema } from '../../../../contracts/spec/users.ts';
 import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { type DryRunContext, rehearse, withoutEffects, withRecord } from '../../../api-kit/rehearsal.ts';
 import { addToSum } from '../../../api-kit/sum-of-changes.ts';
 import { defaultsFor } from '../../../api-kit/tenant-defaults.ts';
+import { permissionsChangeSchema } from '../../../features/1-cluster/users/routes/user-changes.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { readValue } from '../input.ts';
+import { givesAccess } from './access-change.ts';
 import { patchBodySchema } from './label-changes.ts';
 import { patchTenant } from './patch-tenant.ts';
 import { backupsFor, outcomeOf } from './plan-outcome.ts';
@@ -31,11 +33,18 @@ export const wishWith = <Spec extends z.ZodType>(spec: Spec) =>
     spec: spec.optional(),
     labelChanges: patchBodySchema.shape.labelChanges.describe('With `change`.'),
     // A password's hash would let a viewer test guesses.
-    users: z.record(managedUserSchema, permissionsSchema.nullable()).optional().describe('With `users`.'),
+    users: z
+      .record(managedUserSchema, permissionsChangeSchema.nullable())
+      .optional()
+      .describe('With `users`.'),
     keepHigher: z
       .boolean()
       .optional()
       .describe('With `declare`: a higher `size`, `storageGiB` or `quotaMiB` is kept, whoever has set it.'),
+    keepUsers: z
+      .boolean()
+      .optional()
+      .describe('With `declare`: a spec without `users` keeps the declared users.'),
     whenIdle: z
       .boolean()
       .optional()
@@ -68,7 +77,7 @@ export const planTenant = endpoint({
 export interface Planned {
   readonly plan: Plan;
   readonly before: TenantRecord | undefined;
-  /** The record after the first request, if there is one. */
+  /** The record after the last request, if there is one. */
   readonly after: TenantRecord | undefined;
 }
 
@@ -97,8 +106,11 @@ async function planNow(context: DryRunContext, tenantId: string, wish: Wish): Pr
   const { route, bodies, kept } = requestsFor(before, wish, context.deps.versions);
   const steps: Awaited<ReturnType<typeof rehearseStep>>[] = [];
   for (const body of bodies) {
-    const earlier = steps.at(-1)?.next;
-    const own = earlier ? { ...context, deps: withRecord(context.deps, finished(earlier)) } : context;
+    const earlier = steps.at(-1);
+    // The caller waits only for the operation of its own request, and a change of access does not join a running one.
+    const isAwaited = Object.keys(earlier?.request.spec ?? {}).some((name) => !givesAccess(name));
+    const record = earlier && (isAwaited ? finished(earlier.next) : earlier.next);
+    const own = record ? { ...context, deps: withRecord(context.deps, record) } : context;
     steps.push(await rehearseStep(own, route, tenantId, body));
   }
   const changes = steps.flatMap((step) => step.changes);
@@ -109,13 +121,13 @@ async function planNow(context: DryRunContext, tenantId: string, wish: Wish): Pr
     effects: steps.flatMap(({ effects }) => effects),
     requests: steps.map(({ request }) => request),
   };
-  return { plan, before, after: steps[0]?.next };
+  return { plan, before, after: steps.at(-1)?.next };
 }
 
 /** The bodies have every part of the wish, so that the route refuses one that it does not take. */
 function requestsFor(
   tenant: TenantRecord | undefined,
-  { action, keepHigher, ...body }: Wish,
+  { action, keepHigher, keepUsers, ...body }: Wish,
   versions: VersionCatalog,
 ) {
   if (action === 'users') return { route: changeUsers, bodies: [body], kept: [] };
@@ -123,7 +135,7 @@ function requestsFor(
     return { route: action === 'change' ? patchTenant : putTenant, bodies: [body], kept: [] };
   const { specs, kept } =
     action === 'declare'
-      ? requestsToDeclare(tenant, body.spec, versions, keepHigher)
+      ? requestsToDeclare(tenant, body.spec, versions, { keepHigher, keepUsers })
       : requestsToChange(tenant, body.spec, versions);
   const bodies = specs.map((spec, index) => (index === 0 ? { ...body, spec } : { spec }));
   return { route: patchTenant, bodies, kept };

@@ -21,6 +21,7 @@ import { placeIn, placeTenant } from '../../../api-kit/placement.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { documentOf } from '../../../api-kit/tenant-access.ts';
 import { requireSafeVersion } from '../../../api-kit/versions.ts';
+import { withDeclared } from '../../../features/1-cluster/users/declared.ts';
 import {
   type Imported,
   importOf,
@@ -40,6 +41,8 @@ import { applySpec } from './spec-change.ts';
  */
 const firstCheckMs = 5_000;
 
+const flag = z.enum(['true', 'false']);
+
 export const putTenant = endpoint({
   method: 'put',
   path: '/v1/tenants/{tenantId}',
@@ -50,12 +53,13 @@ export const putTenant = endpoint({
   description:
     'Creating a tenant returns 202 with its `create` operation. Repeating the request returns 200 with the ' +
     'operation that still works towards this spec, or else with one that has succeeded. Omitted fields take their defaults for a new tenant and stay unchanged for an existing tenant. ' +
+    'The exception is `users`: without it, the declared users are removed, unless `keepUsers=true`. ' +
     'Changing fields of an existing tenant has the same effect as PATCH, except that the values in its `adjustments` ' +
     'are kept. With `snapshot`, a new tenant starts ' +
     'with the data of another etcd cluster. With `migrateFrom`, its members wait for a copy of a running one. ' +
     'With `ifAbsent=true`, an existing tenant is not changed, and the answer is ' +
     '409 `already-exists`.',
-  query: ifPlanQuery.extend({ ifAbsent: z.enum(['true', 'false']).optional() }),
+  query: ifPlanQuery.extend({ ifAbsent: flag.optional(), keepUsers: flag.optional() }),
   body: { schema: putBodySchema, optional: true, read: readPutBody },
   answers: {
     200: {
@@ -66,7 +70,7 @@ export const putTenant = endpoint({
   },
   refusals: [403, 409, 413, 415, 422],
   resume: ({ params }, context) => resumeOperation(context, params.tenantId),
-  async handle({ params: { tenantId }, query, body }, context) {
+  async handle({ params: { tenantId }, query, body, ifId }, context) {
     const known = await context.deps.store.get(tenantId);
     const created = known ? undefined : await createTenant(tenantId, { ...body, ...query }, context);
     if (created) return created;
@@ -81,9 +85,11 @@ export const putTenant = endpoint({
     }
     refuseOtherSnapshot(existing, body.snapshot);
     refuseOtherSource(existing, body.migrateFrom);
+    // The Terraform provider and the construct of release 0.8 send parts of a declaration, with an ID and without a plan.
+    const isPart = query.keepUsers === 'true' || (ifId !== undefined && query.ifPlan === undefined);
     // Only the fields that were sent are compared. With defaults applied, a repeated request would change its meaning
     // whenever a default changed.
-    return applySpec(existing, body, context, 'declaration', query.ifPlan);
+    return applySpec(existing, body, context, { how: 'declaration', ifPlan: query.ifPlan, isWhole: !isPart });
   },
 });
 
@@ -118,7 +124,7 @@ export async function createTenant(
   const fresh = newRecord(context, { tenantId, id, cell: cell.id, spec, number, message }, now);
   const migrating = wanted.migrateFrom ? withNewMigration(fresh, wanted.migrateFrom, now) : fresh;
   const tenant: TenantRecord = {
-    ...(arriving?.complete(migrating) ?? migrating),
+    ...(arriving?.complete(migrating) ?? withDeclared(migrating, wanted.input.users ?? {})),
     ...(restore && { restore: { ...restore, operationId: operation.operationId, incarnation: number } }),
     ...(wanted.snapshot && { importedFrom: wanted.snapshot.key }),
     operation: { operationId: operation.operationId, kind: 'create', since: now.toISOString() },

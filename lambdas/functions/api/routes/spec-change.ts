@@ -2,15 +2,9 @@ import { requireUnexpired } from '../../../../contracts/api/pki/client-cas.ts';
 import { keptValues } from '../../../../contracts/api/requests/declaration.ts';
 import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
 import { newValueProblems } from '../../../../contracts/api/requests/new-values.ts';
-import {
-  changedFields,
-  requireFitting,
-  type SpecInput,
-  withFields,
-} from '../../../../contracts/api/requests/spec-input.ts';
+import { requireFitting, type SpecInput, withFields } from '../../../../contracts/api/requests/spec-input.ts';
 import { minorOf } from '../../../../contracts/etcd/versions.ts';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
-import { accessFields } from '../../../../contracts/spec/access-fields.ts';
 import { clientCasText } from '../../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../../contracts/spec/spec.ts';
 import type { Context } from '../../../api-kit/endpoint.ts';
@@ -48,11 +42,27 @@ import { dueNow } from '../../../model/record/engine.ts';
 import type { Member } from '../../../model/record/member.ts';
 import { withoutSpacePause } from '../../../model/record/space.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { holdersFor, recordUpdate, requireCurrentRecord, withAccessChange } from './access-change.ts';
+import {
+  fieldsChangedBy,
+  givesAccess,
+  holdersFor,
+  recordUpdate,
+  requireCurrentRecord,
+  withAccessChange,
+  withAllUsers,
+  withOmittedUsers,
+} from './access-change.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';
 import { backupsFor, outcomeOf, requirePlanned } from './plan-outcome.ts';
 import type { Effect } from './plan-schema.ts';
 import { operationForSameSpec, pendingFor, type SpecRequest } from './same-spec.ts';
+
+interface SpecOptions {
+  readonly how: SpecRequest;
+  readonly ifPlan: string | undefined;
+  /** The request is a whole declaration, so without `users` it removes the declared users. */
+  readonly isWhole?: boolean;
+}
 
 /**
  * Changes an existing tenant's spec as requested, or throws the reason why it cannot. Fields that affect members start
@@ -62,20 +72,24 @@ export async function applySpec(
   tenant: TenantRecord,
   request: PatchBody,
   context: Context,
-  how: SpecRequest,
-  ifPlan: string | undefined,
+  { how, ifPlan, isWhole }: SpecOptions,
 ): Promise<Answer> {
   const { deps } = context;
   const backups = await backupsFor(deps, tenant, request.input);
-  if (changedFields(request.input, tenant.spec).some(givesAccess)) await requireCurrentRecord(deps, tenant);
+  const inputFor = (input: SpecInput, current: TenantRecord) =>
+    isWhole ? withOmittedUsers(input, current) : input;
+  if (fieldsToSet(inputFor(request.input, tenant), tenant, how).some(givesAccess))
+    await requireCurrentRecord(deps, tenant);
   const holders = await holdersFor(deps, tenant, request.input);
   let text = '';
   let effects: readonly Effect[] = [];
   let operation = newOperation(context, tenant.tenantId, 'update', '');
   const { tenant: saved, changed } = await changeTenant(deps, tenant.tenantId, (newest) => {
     requireAccepted(newest, 'update');
-    const wanted = withKeptValues(withLabelChanges(request, newest.spec.labels), newest, how);
-    const names = changedFields(wanted.input, wantedSpec(newest));
+    const body = withKeptValues(withLabelChanges(request, newest.spec.labels), newest, how);
+    const input = inputFor(body.input, newest);
+    const names = fieldsToSet(input, newest, how);
+    const wanted = { ...body, resolved: withAllUsers(inputFor(body.resolved, newest), newest) };
     const change =
       names.length === 0
         ? withSameSpec(context, newest, { ...wanted, input: ownFields(request, newest, how) }, operation, how)
@@ -85,7 +99,7 @@ export async function applySpec(
     operation = change.operation;
     text = change.text ?? text;
     const after = withSideEffects(change.tenant, names, how);
-    const access = { before: newest, after, input: request.input, holders, operation };
+    const access = { before: newest, after, input, names, holders, operation };
     const now = deps.clock.now();
     const { tenant: next, notes } = names.some(givesAccess)
       ? withAccessChange(access, now)
@@ -107,7 +121,11 @@ export async function applySpec(
   return { status: 202, body: { tenant: await documentOf(deps, saved), operation, effects } };
 }
 
-const givesAccess = (name: FieldName): boolean => name in accessFields;
+/** A PATCH turns authentication on even if the spec has it on, because root may just have turned it off in etcd. */
+function fieldsToSet(input: SpecInput, tenant: TenantRecord, how: SpecRequest): FieldName[] {
+  const names = fieldsChangedBy(input, tenant);
+  return how === 'change' && input.auth === 'on' && !names.includes('auth') ? [...names, 'auth'] : names;
+}
 
 const keptIn = ({ input }: SpecBody, tenant: TenantRecord, how: SpecRequest) =>
   how === 'declaration' ? keptValues(input, { ...tenant, spec: wantedSpec(tenant) }) : {};
@@ -293,6 +311,7 @@ const withCompaction = (member: Member, { autoCompaction }: TenantSpec): Member 
 
 function describeChange(name: keyof TenantSpec, before: TenantSpec, after: TenantSpec): string {
   if (name === 'users') return describeUsersChange(before.users, after.users);
+  if (name === 'auth' && before.auth === after.auth) return `auth is ${after.auth}`;
   return name === 'clientCas'
     ? `${name} ${clientCasText(before[name])} → ${clientCasText(after[name])}`
     : `${name} ${show(before[name])} → ${show(after[name])}`;

@@ -1,47 +1,30 @@
 import * as z from 'zod';
-import { refuseProblems } from '../../../../contracts/api/requests/issues.ts';
-import { permissionProblems } from '../../../../contracts/api/requests/new-values.ts';
-import {
-  managedUserSchema,
-  passwordHashSchema,
-  permissionsSchema,
-} from '../../../../contracts/spec/users.ts';
+import { managedUserSchema } from '../../../../contracts/spec/users.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { newOperation } from '../../../api-kit/operations.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
-import { ApiError } from '../../../api-kit/problem.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
-import { type UserChanges, withUsers } from '../../../features/1-cluster/users/changes.ts';
 import { describeUsersChange } from '../../../features/1-cluster/users/describe.ts';
 import {
   requireApplicable,
   withOperationWaiting,
 } from '../../../features/1-cluster/users/routes/changeable.ts';
-import { passwordOf, permissionsOf } from '../../../features/1-cluster/users/state.ts';
-import { stateOf } from '../../../features/1-cluster/users/states.ts';
+import {
+  requestedChangeSchema,
+  withRequestedUsers,
+} from '../../../features/1-cluster/users/routes/user-changes.ts';
+import { passwordOf } from '../../../features/1-cluster/users/state.ts';
 import { recordUpdate, requireCurrentRecord } from './access-change.ts';
 import { outcomeOf, requirePlanned } from './plan-outcome.ts';
 import { changedTenantSchema, type Effect, ifPlanQuery } from './plan-schema.ts';
 
 const path = '/v1/tenants/{tenantId}/users';
 
-const userChangeSchema = permissionsSchema.extend({
-  passwordHash: passwordHashSchema.optional().describe('A new password, as a bcrypt hash.'),
-});
-
 const usersBodySchema = z.strictObject({
   users: z
-    .record(managedUserSchema, userChangeSchema.nullable())
+    .record(managedUserSchema, requestedChangeSchema.nullable())
     .refine((users) => Object.keys(users).length > 0, 'must name at least one user'),
 });
-
-const changesIn = (users: z.infer<typeof usersBodySchema>['users']): UserChanges =>
-  Object.fromEntries(
-    Object.entries(users).map(([name, change]) => {
-      const { passwordHash, ...permissions } = change ?? {};
-      return [name, change && { permissions, passwordHash }];
-    }),
-  );
 
 export const changeUsers = endpoint({
   method: 'patch',
@@ -51,8 +34,8 @@ export const changeUsers = endpoint({
   access: { role: 'owner', scope: 'tenant' },
   summary: 'Add, change or remove individual etcd users',
   description:
-    'Each named user gets exactly the prefixes that are sent, and null removes it. Other users and omitted passwords ' +
-    'stay. If the cluster is running, the operation succeeds when etcd has the change.',
+    'Each named user gets exactly the prefixes that are sent, unless it has `keep` or only a `passwordHash`. Null removes ' +
+    'it. Other users and omitted passwords stay. If the cluster is running, the operation succeeds when etcd has the change.',
   query: ifPlanQuery,
   body: plainBody(usersBodySchema),
   answers: { 202: { description: 'Accepted', schema: changedTenantSchema } },
@@ -64,21 +47,7 @@ export const changeUsers = endpoint({
     let text = '';
     let effects: readonly Effect[] = [];
     const { tenant } = await changeTenant(deps, tenantId, (newest) => {
-      const unknown = Object.keys(users).find(
-        (name) => users[name] === null && stateOf(newest, name) === 'unknown',
-      );
-      if (unknown !== undefined) {
-        throw new ApiError(
-          'not-found',
-          `The spec of "${tenantId}" has no user "${unknown}". List the users: nanny user list ${tenantId}`,
-        );
-      }
-      refuseProblems(
-        Object.entries(users).flatMap(([name, change]) =>
-          permissionProblems(`users.${name}`, change ?? {}, permissionsOf(newest, name)),
-        ),
-      );
-      const next = requireApplicable(withUsers(newest, changesIn(users)));
+      const next = requireApplicable(withRequestedUsers(newest, users));
       const outcome = outcomeOf(newest, next, [], deps.clock.now());
       requirePlanned(tenantId, outcome, query.ifPlan);
       effects = outcome.effects;

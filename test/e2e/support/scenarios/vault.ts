@@ -20,7 +20,17 @@ export async function startVault(
   settings: object = {},
 ) {
   const program = await condaProgram('vault', 'vault', '2.0.1');
-  const connect = ['connect', tenantId, '--format', 'vault', '--user', 'vault', '--out', folder];
+  const connect = [
+    'connect',
+    tenantId,
+    '--format',
+    'vault',
+    '--user',
+    'vault',
+    '--all-keys',
+    '--out',
+    folder,
+  ];
   const { code, stderr } = await cloud.cli(...connect);
   if (code !== 0) throw new Error(stderr);
   const addresses = new Map<string, string>();

@@ -46,7 +46,7 @@ describe('a certificate', () => {
     'does not bring back a user that was removed through %s',
     async (how) => {
       const { etcd, issue, setUsers, setSpec } = await tenantWith();
-      await issue('app');
+      await (how === 'the spec' ? setSpec({ users: { app: { write: [''] } } }) : issue('app'));
       await (how === 'the spec' ? setSpec({ users: {} }) : setUsers({ app: null }));
       expect((await issue('app')).status).toBe(200);
       expect((await issue('app', { createUser: 'required' })).body.detail).toContain('was removed');
@@ -177,8 +177,8 @@ describe('turning authentication on', () => {
     await issue('prometheus', { permissions: {} });
     await world.send('POST', `${path}/credentials/withdraw`, { user: 'revoked' });
     const { operation } = (await setSpec({ auth: 'on' })).body;
-    expect(operation.message).toBe(
-      'auth off → on; users are created for the certificates of app, prometheus',
+    expect(operation.message).toMatch(
+      /^auth off → on; users are created for the certificates of app, prometheus; root, /,
     );
     expect([etcd.isEnabled, etcd.permissionsOf('app'), etcd.permissionsOf('prometheus')]).toEqual([
       true,

@@ -21,6 +21,7 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withOffered, withUsers } from '../changes.ts';
 import { hasReachedEtcd, isApplied, isForeign, isRemoved, passwordOf, permissionsOf } from '../state.ts';
 import { requireApplicable } from './changeable.ts';
+import { hasAllKeys, hasNoKeys, howToState, requireDefaultAllowed } from './new-user.ts';
 import { inTurn } from './turn.ts';
 
 export const userRequestSchema = z.strictObject({
@@ -32,7 +33,9 @@ export const userRequestSchema = z.strictObject({
     ),
   permissions: permissionsSchema
     .optional()
-    .describe('The permissions of a new user (default: all keys). An existing user must have exactly these.'),
+    .describe(
+      'The permissions of a new user. Without them it gets all keys, or is refused if the tenant restricts any user. An existing user must have exactly these.',
+    ),
   passwordHash: passwordHashSchema
     .optional()
     .describe(
@@ -43,7 +46,7 @@ export const userRequestSchema = z.strictObject({
 export type UserRequest = z.infer<typeof userRequestSchema> & { readonly user: string };
 
 export const needsNoKeys = ({ permissions }: UserRequest): boolean =>
-  permissions !== undefined && Object.values(meaningOfPermissions(permissions)).flat().length === 0;
+  permissions !== undefined && hasNoKeys(permissions);
 
 /**
  * The record with the certificate's user, or undefined if nothing has to change. It never changes existing permissions.
@@ -54,14 +57,13 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
   const { tenantId } = tenant;
   const why = whyUnmanaged(tenant, request);
   if (why !== undefined) {
-    // A client that needs no keys works without a user.
-    const needsUser = permissions !== undefined && (user === rootUser || !needsNoKeys(request));
-    const isRefused = needsUser || (createUser === 'required' && isRemoved(tenant, user));
+    const isRefused = needsUser(tenant, request) || (createUser === 'required' && isRemoved(tenant, user));
     if (isRefused) throw new ApiError('conflict', why);
     return undefined;
   }
   const held = permissionsOf(tenant, user);
   if (held === undefined) {
+    if (permissions === undefined) requireDefaultAllowed(tenant, user);
     refuseProblems(permissionProblems('permissions', permissions ?? {}));
     const added = withUsers(tenant, { [user]: { permissions: permissions ?? allKeys, passwordHash } });
     return requireApplicable(withOffered(added, [user]));
@@ -82,17 +84,25 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
   return requireApplicable(withUsers(tenant, { [user]: { passwordHash } }));
 }
 
+/** Whether the stated permissions hold only if the request creates or checks the user. */
+function needsUser({ spec }: TenantRecord, { user, permissions }: UserRequest): boolean {
+  if (permissions === undefined) return false;
+  if (hasAllKeys(permissions)) return user !== rootUser && spec.auth === 'on';
+  return user === rootUser || !hasNoKeys(permissions);
+}
+
 /** Why this request neither creates nor checks the user. */
-function whyUnmanaged(tenant: TenantRecord, { user, createUser }: UserRequest): string | undefined {
+function whyUnmanaged(tenant: TenantRecord, request: UserRequest): string | undefined {
   const { tenantId, spec } = tenant;
-  const set = `nanny user set ${tenantId} ${user}`;
+  const { user, createUser, permissions } = request;
+  const advice = howToState(tenant, user, permissions);
   if (user === rootUser) return 'The user root always has all permissions. Choose another user.';
   if (createUser === 'never') return 'Permissions cannot be combined with "createUser": "never".';
-  if (isRemoved(tenant, user)) return `User "${user}" was removed. To create it again: ${set}`;
+  if (isRemoved(tenant, user)) return `User "${user}" was removed. To create it again, ${advice}`;
   if (spec.auth === 'off')
     return `Authentication is off for "${tenantId}", so no client can be restricted. Turn it on: nanny update ${tenantId} --auth on`;
   if (isForeign(tenant, user))
-    return `User "${user}" was made in etcd itself, and keeps its own permissions. To take it over: ${set}`;
+    return `User "${user}" was made in etcd itself, and keeps its own permissions. To take it over, ${advice}`;
   return undefined;
 }
 

@@ -45,9 +45,13 @@ export const acceptCredentials = endpoint({
     const { issued, caBundle } = await signedFor(context, tenantId, async (ca) => {
       requireIssuers(deps, tenantId, ca.certificate);
       const accepted = await deps.pki.acceptClient(ca, certificate, trusted);
-      if (!(accepted.serialNumber in (revoked?.certificates ?? {}))) return accepted;
-      const message = 'has been revoked: issue a new one';
-      throw new InvalidRequestError(`The certificate ${message}.`, [{ field: 'certificate', message }]);
+      if (accepted.serialNumber in (revoked?.certificates ?? {})) {
+        const message = 'has been revoked: issue a new one';
+        throw new InvalidRequestError(`The certificate ${message}.`, [{ field: 'certificate', message }]);
+      }
+      // A certificate whose user is refused is not listed.
+      await addUserOf(context, tenantId, { user: accepted.user, createUser: 'first' });
+      return accepted;
     });
     await recordRequest(
       context,
@@ -55,7 +59,6 @@ export const acceptCredentials = endpoint({
       `Client certificate ${issued.serialNumber} of user "${issued.user}", issued by tenant "${issuedFor}", accepted until ${issued.notAfter}, requested by ${caller.arn}`,
     );
     const { user, notAfter } = issued;
-    await addUserOf(context, tenantId, { user, createUser: 'first' });
     await awaitUserOf(context, tenantId, { user, createUser: 'first' });
     return { status: 200, body: { user, certificate: issued.certificate, caBundle, notAfter } };
   },
