@@ -99,10 +99,13 @@ async function stopUnwritten(run: Run, options: TenantOptions): Promise<void> {
   if (hibernated?.revision === expected.revision) return;
   if (hibernated !== null)
     throw tooLate(run, `the tenant has taken writes, and is hibernated at revision ${hibernated.revision}`);
+  // A deployment of release 0.8 does not have the field.
+  const { authRevisionToAbort = expected.authRevision } = migration.attempt!;
   const change = await onTenant(run, options, async (client) => {
     const { header, authRevision } = await client.call('authStatus', {});
     const found = { revision: Number(header?.revision), authRevision: Number(authRevision) };
-    return differenceOf({ ...expected, ...found }, expected);
+    const wanted = { ...expected, authRevision: authRevisionToAbort ?? found.authRevision };
+    return differenceOf({ ...expected, ...found }, wanted);
   });
   if (change !== undefined) throw tooLate(run, `the tenant has taken writes: it ${change}`);
   context.progress(`"${tenantId}" has taken no write. Stopping it.`);

@@ -198,6 +198,11 @@ export function clientNeeds(tenant: Migrating): string[] {
     'After the cutover, clients need:',
     `  the endpoint ${dnsEndpoint}`,
     `  the tenant's CA and a client certificate, which you can issue now: nanny cert issue ${tenantId} --user root --out ${tenantId}-etcd`,
+    ...(tenant.spec.auth === 'on' && !migration.oldTenant
+      ? [
+          `  an etcd user, because the tenant has authentication on: nanny connect ${tenantId} --user <name> creates one`,
+        ]
+      : []),
     'See docs/guides/migrate.md for Kubernetes, Patroni and other clients.',
   ];
 }

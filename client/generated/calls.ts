@@ -1260,6 +1260,7 @@ export interface Schemas {
           };
           authRevision: number;
         } | null;
+        authRevisionToAbort: number | null;
         graceUntil: string | null;
         problem: string | null;
       } | null;

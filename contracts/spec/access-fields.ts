@@ -12,7 +12,7 @@ export const accessFields = {
     change: 'update',
     dialog: 'access',
     about:
-      "etcd's authentication. With `off`, every client certificate can use all keys and administer the cluster. An imported or migrated tenant keeps the state of its data. See [Access control](../guides/access-control.md#etcd-users-and-roles).",
+      "etcd's authentication. With `off`, every client certificate can use all keys and administer the cluster. For an imported or migrated tenant with `clientCas`, the default is `off`. Data that has authentication on keeps it. See [Access control](../guides/access-control.md#etcd-users-and-roles).",
     flags: [
       {
         flag: '--auth <state>',

@@ -14,12 +14,19 @@ export class DynamoPurgeStore extends DynamoTenantStore {
     field: 'purgedAt' | 'erasedAt',
     at: string | undefined,
   ): Promise<void> {
+    // Once the erasure has run, the purge cannot be taken back, so the users and their passwords go too.
+    const removed = [...(at === undefined ? [field] : []), ...(field === 'erasedAt' ? ['#users'] : [])];
+    const clauses = [
+      ...(at === undefined ? [] : [`SET ${field} = :at`]),
+      ...(removed.length === 0 ? [] : [`REMOVE ${removed.join(', ')}`]),
+    ];
     // A later deletion moves the tombstone from the first key to the second.
     for (const Key of [tombstoneKey(tombstone.tenantId), formerTombstoneKey(tombstone)]) {
       const command = new UpdateCommand({
         TableName: this.table,
         Key,
-        UpdateExpression: at === undefined ? `REMOVE ${field}` : `SET ${field} = :at`,
+        UpdateExpression: clauses.join(' '),
+        ...(field === 'erasedAt' && { ExpressionAttributeNames: { '#users': 'users' } }),
         ConditionExpression: 'deletedAt = :deletedAt',
         ExpressionAttributeValues: { ':deletedAt': tombstone.deletedAt, ...(at && { ':at': at }) },
       });

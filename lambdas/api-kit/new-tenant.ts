@@ -1,21 +1,21 @@
 import { plural } from '../../contracts/api/amounts.ts';
 import { newNameProblem } from '../../contracts/api/requests/tenant-name.ts';
 import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { firstStatus } from '../engine/phase.ts';
 import { isAhead } from '../features/2-records/backup/descriptor.ts';
+import { inherit, inheritedSpec, type Succession } from '../features/4-lifecycle/inheritance/inherit.ts';
 import type { Operation } from '../model/operation.ts';
 import { firstSchedule } from '../model/record/engine.ts';
 import type { Restore } from '../model/record/restore-source.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { leavesTeam, teamOf } from '../model/team.ts';
+import type { ApiDeps } from './deps.ts';
 import { noteOperation } from './earlier-attempt.ts';
 import type { Context } from './endpoint.ts';
 import { newOperation } from './operations.ts';
 import { giveUpReservation } from './placement.ts';
 import { ApiError } from './problem.ts';
 import { announce, withOperation } from './start-operation.ts';
-import { withOwnLabels } from './team-labels.ts';
 
 /** @param field the part of the request that has the name */
 export function checkNewName(name: string, field: 'tenantId' | 'into'): void {
@@ -124,9 +124,15 @@ export async function storeNewTenant({ deps }: Context, tenant: TenantRecord): P
   }
 }
 
+/** The teams of a tenant that is created from the backups of another name, or of its own. */
+export const teamsOfCopy = ({ teams }: Pick<ApiDeps, 'teams'>, from: string, into: string) => ({
+  team: teamOf(teams, into),
+  leavesTeam: leavesTeam(teamOf(teams, from), teams, into),
+});
+
 export interface FromBackup {
   readonly tenantId: string;
-  readonly spec: TenantSpec;
+  readonly succession: Succession;
   /** Reserves a place for the tenant. @returns the id of its cell */
   readonly place: () => Promise<string>;
   readonly restore: Omit<Restore, 'operationId' | 'incarnation' | 'knownRevision'>;
@@ -134,8 +140,8 @@ export interface FromBackup {
   readonly message: string;
   /** The fields of the response besides `tenant` and `operation`, for a retry of the request. */
   readonly details: object;
-  /** Further fields of the record. */
-  readonly more: (operationId: string, incarnation: number) => Partial<TenantRecord>;
+  /** Further fields of the record, which are not inherited. */
+  readonly more?: (operationId: string) => Partial<TenantRecord>;
   /** Stores further items before the record. */
   readonly prepare?: (id: string) => Promise<void>;
 }
@@ -143,13 +149,10 @@ export interface FromBackup {
 /** Creates a tenant whose first cluster starts from a backup. */
 export async function createFromBackup(
   context: Context,
-  { tenantId, spec: copied, place, restore, message, details, more, prepare }: FromBackup,
+  { tenantId, succession, place, restore, message, details, more, prepare }: FromBackup,
 ): Promise<{ tenant: TenantRecord; operation: Operation }> {
   const { deps } = context;
-  const labelled = withOwnLabels(teamOf(deps.teams, tenantId), copied);
-  // The certificates of another team's own CAs must not open the copy.
-  const isOfOtherTeam = leavesTeam(teamOf(deps.teams, restore.pin.from), deps.teams, tenantId);
-  const spec = isOfOtherTeam ? { ...labelled, clientCas: [] } : labelled;
+  const spec = inheritedSpec(succession);
   await checkQuota(context);
   const number = await firstIncarnation(context, tenantId);
   const id = deps.ids.ulid();
@@ -161,9 +164,9 @@ export async function createFromBackup(
   const fresh: TenantRecord = {
     ...newRecord(context, { tenantId, id, cell, spec, number, message: creating }, now),
     restore: { ...restore, operationId, incarnation: number, knownRevision: 0 },
-    ...more(operationId, number),
+    ...more?.(operationId),
   };
-  const tenant = withOperation(fresh, operation, now);
+  const tenant = withOperation(inherit(fresh, succession, now), operation, now);
   await prepare?.(id);
   await noteOperation(context, operation, details);
   await storeNewTenant(context, tenant);

@@ -58,8 +58,14 @@ export const requestRules = {
 export type RequestName = keyof typeof requestRules;
 
 /** @throws ApiError */
-export function requireAccepted(tenant: TenantRecord, request: RequestName): void {
-  const refusal = requestRules[request](tenant);
+export const requireAccepted = (tenant: TenantRecord, request: RequestName): void =>
+  refuseIf(tenant, requestRules[request](tenant));
+
+/** From the cutover of a move on, a change of access would not reach the new tenant. @throws ApiError */
+export const requireAccessChangeable = (tenant: TenantRecord): void =>
+  refuseIf(tenant, whyMoved(tenant) ?? whyNoUpdate(tenant));
+
+function refuseIf(tenant: TenantRecord, refusal: Refusal | undefined): void {
   if (refusal?.code === 'moved') throw new MovedError('moved', refusal.reason, tenant.departure!.to);
   if (refusal !== undefined) throw errorOf(refusal);
 }

@@ -1,6 +1,5 @@
-import { fixedLabelOf, ownLabels } from '../../contracts/api/team-labels.ts';
+import { fixedLabelOf } from '../../contracts/api/team-labels.ts';
 import type { Labels } from '../../contracts/spec/labels.ts';
-import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { Team } from '../model/team.ts';
 import { ApiError } from './problem.ts';
 
@@ -24,12 +23,4 @@ export function requireTeamLabels(
       `Every tenant of team "${team.name}" has the label ${fixed.join('=')}, and only the setting teams can change that. Leave "${key}" out of the request.`,
     );
   }
-}
-
-/** The spec for a copy of a tenant, which may come from another team. */
-export function withOwnLabels(team: Team | undefined, spec: TenantSpec): TenantSpec {
-  if (team === undefined) return spec;
-  const { labels, ...rest } = spec;
-  const own = ownLabels(team, labels);
-  return Object.keys(own).length === 0 ? rest : { ...rest, labels: own };
 }

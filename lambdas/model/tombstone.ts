@@ -4,6 +4,8 @@ import { backupsOfDeletedMs } from '../../contracts/api/backups/retention.ts';
 import { tenantAddressSchema } from '../../contracts/api/migration/departure.ts';
 import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
+import { without } from './part.ts';
+import { usersStateSchema } from './record/users.ts';
 
 /** The record of a deleted tenant, kept until its backups are deleted too. */
 export const tombstoneSchema = z.strictObject({
@@ -15,6 +17,8 @@ export const tombstoneSchema = z.strictObject({
   incarnations: z.strictObject({ first: z.int().min(1), last: z.int().min(1) }).optional(),
   /** Its spec, for a restore under the same name. Absent in older tombstones. */
   spec: tenantSpecSchema.optional(),
+  /** The part `users` of its record, which a restored tenant inherits. Absent in older tombstones, and after a purge. */
+  users: usersStateSchema.optional(),
   movedTo: tenantAddressSchema.optional(),
   /** When its backups are deleted. While kept snapshots remain after that, the time of the next daily check. */
   nextCheckAt: isoTimeSchema,
@@ -25,6 +29,11 @@ export const tombstoneSchema = z.strictObject({
 });
 
 export type Tombstone = z.infer<typeof tombstoneSchema>;
+
+/** For a copy that a purge of the deleted tenant does not erase. etcd's own hashes are in the backups. */
+export function withoutPasswords(tombstone: Tombstone): Tombstone {
+  return tombstone.users ? { ...tombstone, users: without(tombstone.users, 'passwords') } : tombstone;
+}
 
 export const isBackupOf = ({ incarnations }: Tombstone, { incarnation }: Backup): boolean =>
   incarnations === undefined || (incarnation >= incarnations.first && incarnation <= incarnations.last);

@@ -18,6 +18,7 @@ export const mainJobs: Readonly<Record<string, readonly string[]>> = {
   fleet: ['fleet'],
   handover: ['handover', 'model'],
   health: ['kill'],
+  inheritance: ['backup-clone', 'failover', 'migrate-tenant'],
   insights: ['history'],
   membership: ['scale', 'patch'],
   migration: ['migrate-brief', 'migrate-tenant'],

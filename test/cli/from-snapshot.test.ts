@@ -68,10 +68,7 @@ const changes = () => world.requests.filter(({ method }) => method !== 'GET').ma
 
 const leftOut = 'Not imported: the member list, alarms and the history of earlier revisions.';
 const v2 = ' If clients use the v2 API, their keys are left out too: no snapshot holds them.';
-const effects = [
-  'Note: Unless the data has authentication enabled, every client can read all keys and remove members.',
-  'Note: The idle tenant costs about $52.58 a month.',
-].join('\n');
+const effects = 'Note: The idle tenant costs about $52.58 a month.';
 
 function withAlarm(memberId: string, type: number): Buffer {
   const reader = new BoltReader(join(world.dir, write('plain.db', snapshotOf('3.6'))));

@@ -44,7 +44,11 @@ describe('a purge', () => {
   afterEach(() => world.close());
 
   test('erases every version at both sites, the items and the disks, and keeps the tombstone and the operations', async () => {
-    const { keys, tombstone } = await world.createDeleted(1);
+    const {
+      keys,
+      tombstone: { users, ...tombstone },
+    } = await world.createDeleted(1);
+    expect(users?.passwords).toBeDefined();
     const { admin, Bucket } = world.source;
     await world.put(keys[0]!);
     await admin.send(new DeleteObjectCommand({ Bucket, Key: keys.at(-1) }));
@@ -59,12 +63,13 @@ describe('a purge', () => {
     });
     for (const site of [world.source, world.copy]) {
       expect(await world.keys(site)).toEqual(['cell-1/acme-2/1/full/a.snap', ...remainder]);
-      expect(await world.contents(site)).not.toMatch(/caKey|serialNumber|audit/);
+      expect(await world.contents(site)).not.toMatch(/caKey|serialNumber|audit|passwords/);
     }
     const { text } = (await new VersionedBucket(admin, Bucket).read('descriptors/acme.json'))!;
     expect(parseDescriptor('acme', { text, etag: '' }).descriptor?.tombstones).toMatchObject([tombstone]);
     const marked = { ...tombstone, purgedAt: expect.any(String), erasedAt: expect.any(String) };
     expect(await world.state()).toMatchObject({ items: [[], [], [marked]], disks: [] });
+    expect(await world.store.getTombstone('acme')).not.toHaveProperty('users');
     expect(await world.store.getOperation('acme', 'op-1')).toBeDefined();
 
     const after = await world.state();

@@ -137,10 +137,14 @@ test('after a name is reused, the deleted tenant can be restored by id, into a n
   };
   const former = (await cloud.create('again', { members: 1 })).id;
   await write('former');
+  const setUser = (name: string) => cloud.cli('user', 'set', 'again', name, '--read-prefix', 'k/');
+  const usersIn = async (tenantId: string) => Object.keys((await cloud.tenant(tenantId)).spec.users);
+  expect(await setUser('former')).toMatchObject({ code: 0 });
   await backingUp(() => cloud, 'again').full();
   await remove('again');
   const present = (await cloud.create('again', { members: 1 })).id;
   await write('present');
+  expect(await setUser('present')).toMatchObject({ code: 0 });
   await backingUp(() => cloud, 'again').full();
 
   const { stdout } = await cloud.cli('deleted', 'again');
@@ -154,6 +158,7 @@ test('after a name is reused, the deleted tenant can be restored by id, into a n
   expect(await cloud.cli(...across, '--yes', '--wait')).toMatchObject({ code: 0 });
   expect(await keysIn(cloud, 'again')).toEqual(await keysIn(cloud, 'then'));
   expect((await cloud.tenant('again')).id).toBe(present);
+  expect([await usersIn('then'), await usersIn('again')]).toEqual([['former'], ['present']]);
   const told = (await cloud.cli('timeline', 'again')).stdout;
   expect(told).toContain(`of the deleted tenant again with the id ${former}`);
   for (const tenantId of ['again', 'then']) await remove(tenantId);

@@ -128,6 +128,7 @@ describe('data comes from a copied database and leaves as a snapshot', () => {
       const told = await create('copied', join(folder, 'db.zst'), '--members', '1');
       expect(told).toMatch(/no checksum[\s\S]*revision 22/);
       expect(await inTenant('copied', ...everything)).toBe(await old.ctl(...everything));
+      expect(await inTenant('copied', 'auth', 'status')).toContain('Authentication Status: true');
     } finally {
       await old.stop();
     }
@@ -135,6 +136,9 @@ describe('data comes from a copied database and leaves as a snapshot', () => {
 
   test('a download to a time has the writes before it and none after, for etcdutl and for an import', async () => {
     const backups = backingUp(() => cloud, 'copied');
+    expect(await cloud.cli('user', 'set', 'copied', 'reader', '--read-prefix', 'old/')).toMatchObject({
+      code: 0,
+    });
     await backups.full();
     await inTenant('copied', 'del', 'old/4');
     const revision = await put('new', 'before');
@@ -150,6 +154,7 @@ describe('data comes from a copied database and leaves as a snapshot', () => {
     writeFileSync(`${saved.file}.gz`, gzipSync(readFileSync(saved.file)));
     await create('returned', `${saved.file}.gz`, '--members', '1');
     expect(await inTenant('returned', ...everything)).toBe(expected);
+    expect(await inTenant('returned', 'user', 'get', 'reader')).toContain('etcd-nanny:reader');
     expect((await cloud.cli('timeline', 'copied')).stdout).toContain(`Download of the state at ${time}`);
   });
 

@@ -62,6 +62,7 @@ test('under three writers no acknowledged write is lost, all hashes are equal, a
   const answers = [...JSON.parse(await source.ctl(...args)), ...JSON.parse(await ctl.run(...args))];
   expect(answers.map(({ HashKV }) => HashKV.hash)).toEqual(Array(6).fill(answers[0].HashKV.hash));
   expect(await ctl.run('lease', 'list')).toContain(lease);
+  expect(await ctl.run('auth', 'status')).toContain('Authentication Status: true');
 
   const watched = new Map<number, string>();
   const last = Math.max(...acknowledged.keys());

@@ -351,6 +351,10 @@ describe('after the cutover', () => {
   test('an abort gives the source back while the tenant has taken no write, even if it is killed once', async () => {
     const { migrate, writable } = await scene('back');
     await succeeds(migrate('cutover', ...atOnce));
+    // The source has no authentication, so it cannot undo a change of users.
+    expect(await cloud.cli('user', 'set', 'back', 'app', '--write-prefix', '/app/')).toMatchObject({
+      code: 0,
+    });
     const first = migrate('abort', '--yes');
     await first.says(/seal members/);
     first.signal('SIGKILL');

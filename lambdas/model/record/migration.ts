@@ -42,6 +42,10 @@ export const attemptSchema = z.strictObject({
   /** Added to the remaining TTL of every lease in the copy. */
   graceSeconds: z.int().min(0).optional(),
   verified: z.strictObject({ at: isoTimeSchema, incarnation: z.int().min(1) }).optional(),
+  /** The verified copy had authentication off. */
+  hadNoAuth: z.literal(true).optional(),
+  /** The auth revision with which the tenant began to serve. It includes the users that were requested before. */
+  firstAuthRevision: z.int().optional(),
   /** Why it failed. */
   problem: z.string().optional(),
 });
@@ -100,6 +104,16 @@ export function pausingAttempt({ migration }: Migrating): Attempt | undefined {
   return attempt?.fence !== undefined || attempt?.state === 'committed' ? attempt : undefined;
 }
 
+/**
+ * The auth revision that the tenant must still have if it is given up for its source, because the source would undo any
+ * later change of users. Undefined if the source enforces no users. The old tenant of a move has to have all of them.
+ */
+export function authRevisionToAbort({ migration }: Migrating): number | undefined {
+  const { expected, hadNoAuth, firstAuthRevision } = migration?.attempt ?? {};
+  if (migration?.oldTenant !== undefined) return expected?.authRevision;
+  return hadNoAuth ? undefined : (firstAuthRevision ?? expected?.authRevision);
+}
+
 /** The earliest end of the leases' grace, unless it has not begun or has been ended. */
 export function graceUntil({ migration }: Migrating): string | undefined {
   const { attempt, finishedAt, graceRunsOn } = migration ?? {};
@@ -132,6 +146,13 @@ export const withMigration = <T extends Migrating>(tenant: T, change: Partial<Mi
   ...tenant,
   migration: { ...tenant.migration!, ...change },
 });
+
+export const withFirstAuthRevision = <T extends Migrating>(tenant: T, authRevision: number | undefined): T =>
+  authRevision !== undefined &&
+  isCommitted(tenant) &&
+  tenant.migration!.attempt!.firstAuthRevision === undefined
+    ? withAttempt(tenant, { firstAuthRevision: authRevision })
+    : tenant;
 
 export const withAttempt = <T extends Migrating>(tenant: T, change: Partial<Attempt>): T =>
   withMigration(tenant, { attempt: { ...tenant.migration!.attempt!, ...change } });

@@ -133,7 +133,7 @@ export interface TenantSpecProps {
    */
   readonly labels?: Readonly<Record<string, string>>;
   /**
-   * etcd's authentication. With `off`, every client certificate can use all keys and administer the cluster. An imported or migrated tenant keeps the state of its data.
+   * etcd's authentication. With `off`, every client certificate can use all keys and administer the cluster. For an imported or migrated tenant with `clientCas`, the default is `off`. Data that has authentication on keeps it.
    * @default 'on'
    */
   readonly auth?: 'on' | 'off';

@@ -56,6 +56,7 @@ export async function createPurgeWorld(dynamo: TestCloud) {
       firstIncarnation: number,
       incarnation: { ...template.incarnation, number },
       pki: { ...template.pki, caBundle, caKey: `encrypted-ca-key-${number}` },
+      users: { passwords: { app: `hash-${number}` } },
       ...over,
     };
     const prefix = `cell-1/acme/${number}/`;

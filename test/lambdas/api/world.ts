@@ -3,7 +3,7 @@ import { createPki } from '../../../lambdas/adapters/pki/x509-pki.ts';
 import type { ApiDeps } from '../../../lambdas/api-kit/deps.ts';
 import { withAnswer } from '../../../lambdas/features/1-cluster/users/answer.ts';
 import { orderFor } from '../../../lambdas/features/1-cluster/users/order.ts';
-import { hasRequests } from '../../../lambdas/features/1-cluster/users/state.ts';
+import { awaitsFirstUsers, hasRequests } from '../../../lambdas/features/1-cluster/users/state.ts';
 import { syncUsers } from '../../../lambdas/features/1-cluster/users/sweep.ts';
 import { createApp } from '../../../lambdas/functions/api/app.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
@@ -229,8 +229,11 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
       },
     };
     authStores.set(tenantId, new FakeAuthStore());
-    const answer = await applyUsers(etcdOf(tenantId), orderFor(next));
-    const { operation: current, ...done } = withAnswer(next, next, answer);
+    let served = next;
+    // A cluster that starts from existing data is checked before it is changed.
+    do served = withAnswer(served, served, await applyUsers(etcdOf(tenantId), orderFor(served)));
+    while (awaitsFirstUsers(served));
+    const { operation: current, ...done } = served;
     await store.save(done, tenant.recordVersion);
     const operation = (await store.getOperation(tenantId, current!.operationId))!;
     const finished: Operation = {

@@ -63,14 +63,14 @@ export function withoutDeferred(tenant: TenantRecord, operationId: string | unde
 }
 
 /** The spec after all deferred operations have been applied. */
-export const wantedSpec = ({ spec, deferred = [] }: TenantRecord): TenantSpec =>
+export const wantedSpec = ({ spec, deferred = [] }: Pick<TenantRecord, 'spec' | 'deferred'>): TenantSpec =>
   Object.assign({ ...spec }, ...deferred.map(({ wanted }) => wanted));
 
 /**
  * The spec for a clone, a failover or the restore of a deleted tenant. It includes the deferred changes, because users
  * see those in the spec. A deferred downgrade is left out, because an older minor version cannot read the data.
  */
-export function specForCopy(tenant: TenantRecord): TenantSpec {
+export function specForCopy(tenant: Pick<TenantRecord, 'spec' | 'deferred'>): TenantSpec {
   const [wanted, { version }] = [wantedSpec(tenant), tenant.spec];
   const isDowngrade =
     minorOf(wanted.version) !== minorOf(version) && compareVersions(wanted.version, version) < 0;

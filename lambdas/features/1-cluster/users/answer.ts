@@ -89,7 +89,7 @@ function appliedOf(
   isComplete: boolean,
 ): UsersState['applied'] {
   const { requests = [], applied } = next.users ?? {};
-  const isSettled = requests.length === 0 && (isComplete || applied?.digest === digestOf(stored));
+  const isSettled = requests.length === 0 && (isComplete || !applied || applied.digest === digestOf(stored));
   const hasArrived = (name: string) =>
     hasReachedEtcd(stored, name) || !requests.some((each) => each.name === name);
   return {

@@ -19,7 +19,9 @@ import { statesIn } from './states.ts';
  */
 export function modeFor(tenant: TenantRecord): UsersOrder['mode'] {
   const { applied, checked } = tenant.users ?? {};
-  if (awaitsFirstUsers(tenant) && applied !== undefined) {
+  // Imported data may have managed users that the spec does not know yet, and that a change would remove.
+  const hasData = (applied ?? tenant.restore ?? tenant.migration) !== undefined;
+  if (awaitsFirstUsers(tenant) && hasData) {
     if (checked?.incarnation !== tenant.incarnation.number) return 'check';
     if (checked.isBehind) return 'first';
   }

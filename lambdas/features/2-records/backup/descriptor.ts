@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { backupSchema } from '../../../../contracts/api/backups/backup.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
+import { inOrder } from '../../../../contracts/lib/same-value.ts';
 import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -62,6 +63,7 @@ export function descriptorState(tenant: TenantRecord): string {
     ...(disputeOf(tenant) ? ['disputed'] : []),
     ...(tenant.departure ? [tenant.departure.state] : []),
     ...(tenant.migration?.finishedAt ? ['finished'] : []),
+    ...(tenant.users ? [`users${fnv1a(inOrder(tenant.users)!)}`] : []),
   ].join(' ');
 }
 

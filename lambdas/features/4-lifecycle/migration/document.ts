@@ -8,6 +8,7 @@ import { etcdIdSchema, isoTimeSchema } from '../../../../contracts/spec/names.ts
 import { wantedMembers } from '../../../model/members.ts';
 import {
   attemptSchema,
+  authRevisionToAbort,
   dangerOf,
   graceUntil,
   isAttemptOpen,
@@ -51,6 +52,8 @@ export const migrationDocumentSchema = z.strictObject({
       fence: etcdIdSchema.nullable(),
       /** The state of the source that was copied; null until it is uploaded. */
       expected: fingerprintSchema.nullable(),
+      /** An abort requires that the tenant still has this auth revision; null if its users may have changed. */
+      authRevisionToAbort: z.int().nullable(),
       /** Leases that are not renewed on the tenant do not expire before this time. */
       graceUntil: isoTimeSchema.nullable(),
       problem: z.string().nullable(),
@@ -95,6 +98,7 @@ export function migrationDocument(tenant: TenantRecord, now: Date): MigrationDoc
           deadline: attempt.deadline,
           fence: attempt.fence ?? null,
           expected: attempt.expected ?? null,
+          authRevisionToAbort: authRevisionToAbort(tenant) ?? null,
           graceUntil: graceUntil(tenant) ?? null,
           problem: attempt.problem ?? null,
         }

@@ -46,9 +46,11 @@ export function migrationHandlers(deps: MigrationDeps) {
         return { message: notYet, notYet };
       }
       const { expected } = tenant.migration!.attempt!;
+      const hadNoAuth = members.every((name) => statusOf(name, tenant, observation)?.isAuthEnabled === false);
       return {
         message: `Verified: ${members.join(', ')} ${members.length === 1 ? 'has' : 'have'} the source's ${describeFingerprint(expected!)}.`,
-        mutate: (stored) => asVerified(stored, incarnation, deps.clock.now()),
+        mutate: (stored) =>
+          asVerified(hadNoAuth ? withAttempt(stored, { hadNoAuth }) : stored, incarnation, deps.clock.now()),
       };
     },
 

@@ -13,7 +13,6 @@ import { announce } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { withRevocation } from '../../../features/1-cluster/operations/revocation.ts';
 import { clientsAuthority } from '../../../features/2-records/certificates/ca.ts';
-import { withFirstCa } from '../../../features/2-records/certificates/changes.ts';
 import { noteExpiries } from '../../../features/2-records/certificates/routes/credentials.ts';
 import {
   adoptClients,
@@ -23,6 +22,11 @@ import {
   unpackTransfer,
   withTransfer,
 } from '../../../features/2-records/certificates/routes/transfer.ts';
+import {
+  inherit,
+  inheritedSpec,
+  type Succession,
+} from '../../../features/4-lifecycle/inheritance/inherit.ts';
 import {
   changeMigration,
   migrationAnswers,
@@ -37,7 +41,7 @@ import { createTenant } from './put-tenant.ts';
 // A CA key gives more than root's access to the data. So these routes lie outside the tenant's path, like a failover's.
 
 const caTransferSchema = z.strictObject({
-  /** The CA with its private key, the revocation list and the list of client certificates. The format is not public. */
+  /** The CA with its private key, the revocation list, the list of client certificates, and the users with the hashes of their passwords. The format is not public. */
   ca: z.string(),
 });
 
@@ -47,7 +51,7 @@ export const exportCa = endpoint({
   operationId: 'exportCa',
   schemaNames: { response: 'ExportedCa' },
   access: { role: 'administrator', scope: 'deployment' },
-  summary: "Get a tenant's CA, with its private key, for a move",
+  summary: "Get a tenant's CA, with its private key, and its users for a move",
   description: 'The timeline records the caller.',
   answers: { 200: { description: 'The CA', schema: caTransferSchema } },
   refusals: [404, 409, 422],
@@ -177,8 +181,8 @@ export const putArrival = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary: 'Create the new tenant of a move',
   description:
-    'Like `putTenant` with `migrateFrom`, but the tenant gets the CA from `exportCa`, unless it leaves its team. Send it again once the old ' +
-    'tenant is held, to add the certificates that were issued or revoked in between.',
+    'Like `putTenant` with `migrateFrom`, but the tenant gets the users from `exportCa`, and the CA unless it leaves its team. Send it again once the old ' +
+    'tenant is held, to add the certificates that were issued or revoked in between. It is refused if the spec or the users of the old tenant have changed.',
   body: plainBody(arrivalBodySchema),
   answers: migrationAnswers,
   refusals: [403, ...migrationRefusals],
@@ -196,6 +200,7 @@ export const putArrival = endpoint({
       requireMigrating(tenant);
       if (oldTenant?.id !== body.oldTenant.id)
         throw new ApiError('already-exists', `Tenant "${tenantId}" already exists, and has another source.`);
+      requireUnchanged(transfer, oldTenant, `Begin again: nanny migrate abort ${tenantId}`);
       if (hasOwnCa) return undefined;
       const { caBundle, rollover } = transfer.pki;
       if (tenant.pki?.caBundle === caBundle && tenant.pki.rollover?.phase === rollover?.phase)
@@ -217,27 +222,51 @@ async function create(context: Context, tenantId: string, body: Arrival, transfe
     const all = problems.map(({ field, message }) => `${field} ${message}`).join('; ');
     throw new InvalidRequestError(`This deployment does not accept the spec: ${all}.`, problems);
   }
-  const inCell = (members: number) => place(context, tenantId, members, body);
-  if (leavesTeam(transfer.team, deps.teams, tenantId)) {
-    // Nothing that the old team has issued may be accepted.
-    const clientCas = value.spec.clientCas.filter((ca) => !transfer.team!.clientCas.includes(ca));
-    const wanted = {
-      ...value,
-      spec: { ...value.spec, clientCas },
-      input: { ...value.input, clientCas },
-      resolved: { ...value.resolved, clientCas },
-    };
-    await createTenant(tenantId, wanted, context, {
-      place: inCell,
-      complete: (tenant) => withMigration(tenant, { oldTenant, hasOwnCa: true }),
-    });
-    return;
-  }
-  const pki = await adoptPki(deps, tenantId, transfer.pki, transfer.authorities);
-  await createTenant(tenantId, value, context, {
-    place: inCell,
-    complete: (tenant) => withMigration(withFirstCa(tenant, pki)!, { oldTenant }),
+  requireUnchanged(transfer, oldTenant, 'Run the command again.');
+  const { access, team, pki, authorities } = transfer;
+  const old = { ...value.spec, ...access?.spec, clientCas: team?.clientCas ?? [] };
+  const { auth = old.auth, users = old.users } = value.input;
+  const succession: Succession = {
+    kind: 'move',
+    source: {
+      spec: old,
+      users: access?.users,
+      pki: await adoptPki(deps, tenantId, pki, authorities),
+    },
+    stated: { ...value.spec, auth, users },
+    leavesTeam: leavesTeam(team, deps.teams, tenantId),
+  };
+  const wanted = { ...value, spec: inheritedSpec(succession), input: { ...value.input, auth } };
+  await createTenant(tenantId, wanted, context, {
+    place: (members) => place(context, tenantId, members, body),
+    complete(own) {
+      const tenant = inherit(own, { ...succession, stated: own.spec }, deps.clock.now());
+      return withMigration(tenant, { oldTenant, ...(tenant.pki === undefined && { hasOwnCa: true }) });
+    },
   });
+}
+
+/**
+ * The new tenant inherits the users once, and can then get requests of its own. So it must not take over from an old tenant
+ * whose users have changed since. A held tenant accepts no such change.
+ * @throws ApiError `conflict`
+ */
+function requireUnchanged(
+  { access }: Transfer,
+  { tenantId, generation }: Arrival['oldTenant'],
+  advice: string,
+): void {
+  if (access === undefined) return;
+  if (access.generation !== generation)
+    throw new ApiError(
+      'conflict',
+      `The spec or the users of "${tenantId}" have changed since the move began. ${advice}`,
+    );
+  if (access.isChanging)
+    throw new ApiError(
+      'conflict',
+      `A change of the users of "${tenantId}" has not ended yet. Try again when it has.`,
+    );
 }
 
 async function place({ deps }: Context, tenantId: string, members: number, { cell, oldTenant }: Arrival) {

@@ -11,7 +11,7 @@ import type { Context } from '../../../api-kit/endpoint.ts';
 import type { Answer } from '../../../api-kit/idempotency.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../api-kit/operations.ts';
 import { noteReservation } from '../../../api-kit/placement.ts';
-import { requireAccepted } from '../../../api-kit/refusals.ts';
+import { requireAccepted, requireAccessChangeable } from '../../../api-kit/refusals.ts';
 import type { SpecBody } from '../../../api-kit/spec-body.ts';
 import {
   joinsRunningOperation,
@@ -236,6 +236,7 @@ function requireValidSpec(
   const spec = requireFitting(withFields(newest.spec, wanted, names));
   refuseProblems(newValueProblems(spec, newest.spec));
   if (isResting(newest) && names.includes('version')) requireVersionStep(newest, spec.version);
+  if (names.includes('clientCas')) requireAccessChangeable(newest);
   if (names.includes('quotaMiB')) requireSpaceForData(newest, spec);
   requireUnexpired(spec.clientCas, deps.clock.now(), [
     ...newest.spec.clientCas,

@@ -258,3 +258,44 @@ test('the safety rules refuse to serve a copy before its commit, and to discard 
   await serving();
   expect(await verdict(discard)).toMatchObject({ rule: 'S3' });
 });
+
+describe('the authentication of a migrated tenant', () => {
+  /** @param isEnabled whether the source has it on, with a user of its own */
+  async function cutOver(isEnabled: boolean) {
+    const all = await migrating();
+    const { world, api, waiting, begin, copy, reaches, post, serving } = all;
+    await waiting();
+    await api.send('PATCH', '/users', { users: { app: { read: ['/app/'] } } });
+    await begin();
+    await copy();
+    const cluster = () => [...world.members.members.values()].find(({ raft }) => raft)?.raft;
+    await world.until(async () => cluster() !== undefined, 60);
+    const { auth } = cluster()!;
+    await auth.call('userAdd', { name: 'legacy' });
+    if (isEnabled) {
+      // The data may come from another tenant.
+      await auth.call('roleAdd', { name: 'etcd-nanny:legacy' });
+      await auth.call('userGrantRole', { user: 'legacy', role: 'etcd-nanny:legacy' });
+    }
+    auth.isEnabled = isEnabled;
+    await reaches('verified');
+    const verifiedAt = auth.revision;
+    await post('commit');
+    await serving();
+    return { ...all, auth, verifiedAt };
+  }
+
+  test('is turned on after the verification, which does not prevent an abort', async () => {
+    const { auth, migration, verifiedAt } = await cutOver(false);
+    expect([verifiedAt, auth.isEnabled, auth.permissionsOf('app')]).toEqual([2, true, ['read /app/']]);
+    expect((await migration()).attempt!.authRevisionToAbort).toBeNull();
+  });
+
+  test('stays on with the users of the source, and only later changes of them prevent an abort', async () => {
+    const { api, auth, migration } = await cutOver(true);
+    const first = auth.revision;
+    await api.ended(await api.ask('PATCH', '/users', { users: { later: {} } }));
+    expect([auth.isEnabled, auth.users.has('legacy'), auth.revision > first]).toEqual([true, true, true]);
+    expect((await migration()).attempt!.authRevisionToAbort).toBe(first);
+  });
+});

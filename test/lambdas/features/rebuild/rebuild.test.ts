@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
+import { tombstoneOf } from '../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { planRebuild } from '../../../../lambdas/features/4-lifecycle/rebuild/plan/rebuild.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { memberTasks, problemsOf, type World } from '../../../fakes/sim/world.ts';
@@ -68,6 +69,16 @@ describe('the descriptor', () => {
       backups: await world.store.listBackups('acme'),
     });
     expect([...world.control.descriptors.caKeys.values()]).toEqual(['key of CA 1']);
+  });
+
+  test("has no password of an earlier tenant of the name, which that tenant's purge would miss", async () => {
+    const tenant = await record(world);
+    const earlier = { ...tenant, id: `${'0'.repeat(25)}1`, users: { passwords: { app: 'hash' }, removed: [1] } };
+    await world.store.putTombstone(tombstoneOf(earlier, world.clock.now()));
+    await updateTenant(world, tenant, (stored) => ({ ...stored, users: { ...stored.users, removed: [2] } }));
+    await world.until(async () => (await descriptor())!.tenant.users !== undefined, 300);
+    const { tenant: described, tombstones } = (await descriptor())!;
+    expect([described.users!.removed, tombstones[0]!.users]).toEqual([[2], { removed: [1] }]);
   });
 
   test.each(['available', 'hibernated'])('is written for an existing tenant that is %s', async (phase) => {

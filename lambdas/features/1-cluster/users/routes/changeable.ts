@@ -2,7 +2,7 @@ import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
 import { InvalidRequestError } from '../../../../../contracts/lib/errors.ts';
 import { userLimits, usersSchema } from '../../../../../contracts/spec/users.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { requireAccepted } from '../../../../api-kit/refusals.ts';
+import { requireAccessChangeable } from '../../../../api-kit/refusals.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';
 import type { Operation } from '../../../../model/operation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
@@ -11,7 +11,7 @@ import { withWaiting } from '../changes.ts';
 
 /** @param tenant the record with the change @throws ApiError, InvalidRequestError */
 export function requireApplicable(tenant: TenantRecord): TenantRecord {
-  requireAccepted(tenant, 'update');
+  requireAccessChangeable(tenant);
   if (Object.keys(tenant.users?.passwords ?? {}).length > userLimits.passwords)
     throw new ApiError('conflict', `At most ${userLimits.passwords} users of a tenant can have a password.`);
   const { error } = usersSchema.safeParse(tenant.spec.users);

@@ -1,13 +1,16 @@
 // When a tenant moves to another cell or deployment, its CA is given to the new tenant, so that clients keep their
-// certificates. The old tenant packs a *transfer*, and the new one unpacks and adopts it.
+// certificates. So is the state of its users. The old tenant packs a *transfer*, and the new one unpacks and adopts it.
 
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
+import { tenantSpecSchema } from '../../../../../contracts/spec/spec.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import type { CertificateAuthority } from '../../../../engine/ports/pki.ts';
 import { clientRecordSchema, type Pki, pkiSchema } from '../../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
+import { usersStateSchema } from '../../../../model/record/users.ts';
 import { teamOf } from '../../../../model/team.ts';
+import { isApplied } from '../../../1-cluster/users/state.ts';
 import { authoritiesOf, clientsAuthority, withUnlisted } from '../ca.ts';
 import { withRevokedOf } from '../revoked.ts';
 import { withClient } from './credentials.ts';
@@ -18,6 +21,16 @@ const transferSchema = z.object({
   clients: z.array(clientRecordSchema),
   /** The old tenant's team, and the client CAs that this team has chosen. */
   team: z.object({ name: z.string(), prefix: z.string(), clientCas: z.array(z.string()) }).optional(),
+  /** Who may use the old tenant's data, at this generation of its spec. Absent in a transfer from release 0.8. */
+  access: z
+    .object({
+      generation: z.int(),
+      spec: tenantSpecSchema.pick({ auth: true, users: true }),
+      users: usersStateSchema.optional(),
+      /** A request for its users has not ended yet. */
+      isChanging: z.boolean(),
+    })
+    .optional(),
 });
 
 export type Transfer = z.infer<typeof transferSchema>;
@@ -25,7 +38,7 @@ export type Transfer = z.infer<typeof transferSchema>;
 /** A packed transfer has to fit into one request, together with a spec. */
 const mostCharacters = 48_000;
 
-/** The CA with its private key, the revocation list and the valid client certificates, as one opaque text. */
+/** The CA with its private key, the revocation list, the valid client certificates and the users, as one opaque text. */
 export async function packTransfer(
   { keyVault, store, clock, teams }: ApiDeps,
   tenant: TenantRecord,
@@ -43,12 +56,14 @@ export async function packTransfer(
     .sort((a, b) => b.notAfter.localeCompare(a.notAfter));
   const owner = teamOf(teams, tenantId);
   const team = owner && { name: owner.name, prefix: owner.prefix, clientCas: tenant.spec.clientCas };
+  const { generation, spec, users } = tenant;
+  const isChanging = !isApplied(tenant) || users?.waiting !== undefined;
+  const access = { generation, spec: { auth: spec.auth, users: spec.users }, users, isChanging };
   // If the text is too long, the certificates that expire first are left out, and the list is marked as incomplete.
   for (let count = all.length; ; count = Math.floor(count * 0.75)) {
     const pki = count < all.length ? withUnlisted(tenant.pki!, now) : tenant.pki!;
-    const text = gzipSync(JSON.stringify({ pki, authorities, clients: all.slice(0, count), team })).toString(
-      'base64',
-    );
+    const transfer: Transfer = { pki, authorities, clients: all.slice(0, count), team, access };
+    const text = gzipSync(JSON.stringify(transfer)).toString('base64');
     if (text.length <= mostCharacters || count === 0) return text;
   }
 }

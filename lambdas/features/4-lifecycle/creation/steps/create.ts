@@ -11,6 +11,7 @@ import { type Cell, zonesOf } from '../../../../model/cell.ts';
 import { membersIn, withMembers } from '../../../../model/members.ts';
 import { withDnsName } from '../../../../model/record/dns.ts';
 import type { Member } from '../../../../model/record/member.ts';
+import { withFirstAuthRevision } from '../../../../model/record/migration.ts';
 import { inCloudMap } from '../../../1-cluster/dns/steps/changes.ts';
 import { withFirstCa } from '../../../2-records/certificates/changes.ts';
 import { assessHealth, withHealth } from '../../../2-records/status/assess.ts';
@@ -87,8 +88,9 @@ export function createHandlers(deps: CreateDeps) {
             const lastExitAt = member.seen?.lastExitAt;
             return seen ? { ...member, seen: { ...seen, ...(lastExitAt && { lastExitAt }) } } : member;
           });
+          const next = withFirstAuthRevision(stored, stored.users?.applied?.authRevision);
           return withoutBackoff({
-            ...withHealth(withMembers(stored, members), health, now),
+            ...withHealth(withMembers(next, members), health, now),
             observedGeneration: tenant.generation,
           });
         },

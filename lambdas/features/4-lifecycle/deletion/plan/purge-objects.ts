@@ -4,6 +4,7 @@ import { incarnationOfKey, tenantPrefix, uploadPrefix } from '../../../../../con
 import { ulidMs } from '../../../../../contracts/lib/ulid.ts';
 import { withPhaseOf } from '../../../../engine/phase.ts';
 import type { Disk } from '../../../../model/disk.ts';
+import { without } from '../../../../model/part.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import {
   caKeyKey,
@@ -118,7 +119,10 @@ export function purgedDescriptor(target: PurgeTarget, descriptor: Descriptor, pu
     formatVersion: 1,
     writtenAt: new Date(Math.max(Date.parse(writtenAt), Date.parse(deletedAt))).toISOString(),
     tenant: withPhaseOf({ ...essentials, members: {} }, 'deleting', { since: deletedAt }, []),
-    tombstones: [{ ...target.tombstone, purgedAt }, ...tombstones.filter(({ id }) => id !== target.id)],
+    tombstones: [
+      { ...without(target.tombstone, 'users'), purgedAt },
+      ...tombstones.filter(({ id }) => id !== target.id),
+    ],
     backups: backups.filter(({ incarnation }) => !isWithin(target.incarnations, incarnation)),
     clients: [],
   };

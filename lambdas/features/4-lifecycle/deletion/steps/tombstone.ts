@@ -32,6 +32,7 @@ export const tombstoneOf = (
     | 'firstIncarnation'
     | 'continues'
     | 'departure'
+    | 'users'
   >,
   now: Date,
 ): Tombstone =>
@@ -39,6 +40,7 @@ export const tombstoneOf = (
     tenantId: tenant.tenantId,
     cell: tenant.cell,
     spec: tenant.spec,
+    ...(tenant.users && { users: tenant.users }),
     id: tenant.id,
     incarnations: { first: reachOf(tenant), last: tenant.incarnation.number },
     ...(successorOf(tenant) && { movedTo: successorOf(tenant) }),

@@ -26,10 +26,9 @@ import { deferredOf } from '../../../1-cluster/operations/deferred.ts';
 import { withoutWorker } from '../../../1-cluster/worker/changes.ts';
 import { withoutBackupWork } from '../../../2-records/backup/changes.ts';
 import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../../../2-records/backup/descriptor.ts';
-import { withUnlisted } from '../../../2-records/certificates/ca.ts';
 import { withListNumber } from '../../../2-records/certificates/changes.ts';
-import { mergedPki } from '../../../2-records/certificates/merged-pki.ts';
 import { attemptOf, type Claim } from '../../handover/claim.ts';
+import { inherit } from '../../inheritance/inherit.ts';
 import {
   type AdoptContext,
   adopt,
@@ -66,12 +65,8 @@ export function newerRecordOf(
 ): TenantRecord | undefined {
   if (descriptor === undefined || !isAhead(descriptor, table)) return table.tenant;
   if (isDeleted(descriptor.tenant, descriptor.tombstones)) return table.tenant;
-  const { pki } = descriptor.tenant;
-  // Certificates may have been issued that neither the table nor the descriptor lists.
-  return {
-    ...descriptor.tenant,
-    ...(pki && { pki: withUnlisted(mergedPki(pki, table.tenant?.pki, now), now) }),
-  };
+  const source = descriptor.tenant;
+  return inherit(table.tenant ?? source, { kind: 'rebuild', source }, now);
 }
 
 /** What an operator has to do if the table and the bucket describe different tenants. A rebuild destroys neither. */

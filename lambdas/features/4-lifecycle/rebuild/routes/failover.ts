@@ -7,11 +7,9 @@ import * as z from 'zod';
 import { describeDeparture } from '../../../../../contracts/api/migration/departure.ts';
 import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
 import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
-import { highestAfter } from '../../../../../contracts/etcd/revisions.ts';
 import { isPatchOf } from '../../../../../contracts/etcd/substitute.ts';
 import { NotFoundError } from '../../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../../contracts/spec/names.ts';
-import type { TenantSpec } from '../../../../../contracts/spec/spec.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { resumeOperation } from '../../../../api-kit/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../../api-kit/endpoint.ts';
@@ -20,6 +18,7 @@ import {
   checkQuota,
   createFromBackup,
   firstIncarnation,
+  teamsOfCopy,
 } from '../../../../api-kit/new-tenant.ts';
 import { placeTenant } from '../../../../api-kit/placement.ts';
 import { ApiError, SubjectError } from '../../../../api-kit/problem.ts';
@@ -41,12 +40,14 @@ import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { specForCopy } from '../../../1-cluster/operations/deferred.ts';
 import { isTooNew } from '../../../1-cluster/versions/version-rules.ts';
 import { type Descriptor, isDeleted } from '../../../2-records/backup/descriptor.ts';
-import { authoritiesOf, withUnlisted } from '../../../2-records/certificates/ca.ts';
+import { authoritiesOf } from '../../../2-records/certificates/ca.ts';
 import { adoptPki } from '../../../2-records/certificates/routes/transfer.ts';
 import { deliveryOf } from '../../../2-records/restore-source/plan/delivery.ts';
 import { withFixedEnd } from '../../../2-records/restore-source/plan/pin.ts';
 import { withNewestUsers } from '../../../2-records/restore-source/plan/users.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../../2-records/restore-source/steps/source.ts';
+import { lastRecordIn } from '../../inheritance/deleted-source.ts';
+import { inheritedSpec, type Succession } from '../../inheritance/inherit.ts';
 import { restoreBodySchema, withTime } from '../../restore/routes/restore.ts';
 import { acceptSuspectSchema, requestedTargetOf } from '../../restore/routes/restore-point.ts';
 import { withSource } from '../../restore/routes/sources.ts';
@@ -103,7 +104,7 @@ export const restoreFromSource = endpoint({
   access: { role: 'administrator', scope: 'deployment' },
   summary: "Restore a tenant from another deployment's bucket",
   description:
-    'The tenant keeps its name, spec, CA and list of revoked certificates. Only complete backups are used, and ' +
+    'The tenant keeps its name, spec, users, CA and list of revoked certificates. Only complete backups are used, and ' +
     'the estimate shows the point that they reach. If the tenant has already been restored, returns 200 with that ' +
     'operation.',
   params: z.strictObject({ bucket: bucketNameSchema, tenantId: tenantIdSchema }),
@@ -134,9 +135,16 @@ export const restoreFromSource = endpoint({
     });
     if (found.begun !== undefined) return { status: 200, body: found.begun };
     const { descriptor, pin, estimate, caKeys, lastRevision } = found;
-    const old = descriptor.tenant;
+    const old = lastRecordIn(descriptor);
     if (keepsName) refuseMoved(old, wanted);
-    const { spec, ...fallback } = specFor(deps, specForCopy(old), pin, keepsName);
+    const { version, ...fallback } = versionFor(deps, specForCopy(old).version, pin);
+    const succession: Succession = {
+      kind: keepsName ? 'failover' : 'remote-clone',
+      source: { ...old, highestRevision: Math.max(old.highestRevision, lastRevision) },
+      stated: { version },
+      ...teamsOfCopy(deps, tenantId, name),
+    };
+    const spec = inheritedSpec(succession);
     const now = deps.clock.now();
     const oldClusterActive =
       !estimate.isComplete && now.getTime() - Date.parse(estimate.lastWriteAt) < activeMs;
@@ -150,12 +158,11 @@ export const restoreFromSource = endpoint({
     }
     if (keepsName) requireStopped(tenantId, wanted, oldClusterActive ? estimate : undefined);
 
-    // The descriptor may lack the last certificates that were issued.
-    const pki = old.pki && caKeys && withUnlisted(await adoptPki(deps, name, old.pki, caKeys), now);
+    const pki = old.pki && caKeys && (await adoptPki(deps, name, old.pki, caKeys));
     const requestedAt = now.toISOString();
     const { tenant, operation } = await createFromBackup(context, {
       tenantId: name,
-      spec,
+      succession: { ...succession, source: { ...succession.source, pki } },
       place: async () => (await placeTenant(deps, name, spec.members)).id,
       restore: {
         target: storedTarget(target, pin),
@@ -165,12 +172,7 @@ export const restoreFromSource = endpoint({
       },
       message: `Restore from bucket ${bucket} requested by ${context.caller.arn}: revision ${estimate.revision} of ${tenantId}, with everything written before ${estimate.coveredUntil}.`,
       details: report,
-      more: (operationId, incarnation) => ({
-        ...(pki && { pki }),
-        // The new cluster starts above this revision, so that no revision of the old cluster is reused. If
-        // `incarnation` is above 1, deleted tenants had this name here. They may have been failovers of the same
-        // cluster, so their revisions are skipped too.
-        highestRevision: highestAfter(Math.max(old.highestRevision, lastRevision), incarnation - 1),
+      more: (operationId) => ({
         origin: {
           ...{ bucket, tenantId, id: old.id, operationId, estimate },
           // The old bucket is watched for later writes, which would mean that two clusters serve one tenant.
@@ -284,16 +286,11 @@ async function chooseRestorePoint(
   };
 }
 
-/** The spec of the new tenant. A backup from before a downgrade needs the newer minor version that wrote it. */
-function specFor({ versions }: ApiDeps, old: TenantSpec, { etcdVersion }: Pin, keepsName: boolean) {
-  const needed = isTooNew(etcdVersion, old.version) ? etcdVersion : old.version;
+/** The version of the new tenant. A backup from before a downgrade needs the newer minor version that wrote it. */
+function versionFor({ versions }: ApiDeps, old: string, { etcdVersion }: Pin) {
+  const needed = isTooNew(etcdVersion, old) ? etcdVersion : old;
   const version = inheritedVersion(versions, needed);
-  const spec: TenantSpec = {
-    ...old,
-    version,
-    ...(!keepsName && { dnsNames: [], deletionProtection: false }),
-  };
-  return { spec, ...(!isPatchOf(version, needed) && { olderPatch: { from: needed, to: version } }) };
+  return { version, ...(!isPatchOf(version, needed) && { olderPatch: { from: needed, to: version } }) };
 }
 
 function requireStopped(

@@ -12,6 +12,7 @@ import type { KeyVault } from '../../../../engine/ports/pki.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../../engine/update-tenant.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
+import { type Tombstone, withoutPasswords } from '../../../../model/tombstone.ts';
 import {
   amendedState,
   type Descriptor,
@@ -72,7 +73,14 @@ async function write(deps: DescriptorDeps, tenantId: string): Promise<void> {
   );
   if (tenant === undefined || !saved) return;
   const [backups, clients] = await Promise.all([store.listBackups(tenantId), store.listClients(tenantId)]);
-  const descriptor = { formatVersion: 1 as const, writtenAt: at, tenant, tombstones, backups, clients };
+  const descriptor = {
+    formatVersion: 1 as const,
+    writtenAt: at,
+    tenant,
+    tombstones: tombstonesFor(tenant, tombstones),
+    backups,
+    clients,
+  };
   await put(deps, descriptor, stored);
   // Only now does the record say which state the bucket has, unless another write has begun meanwhile. After a crash
   // before this point, the descriptor is still due.
@@ -83,6 +91,10 @@ async function write(deps: DescriptorDeps, tenantId: string): Promise<void> {
       : undefined,
   );
 }
+
+/** A purge erases only the descriptors of its own tenant, so those of later tenants must not have its passwords. */
+const tombstonesFor = ({ id }: TenantRecord, tombstones: readonly Tombstone[]): Tombstone[] =>
+  tombstones.map((tombstone) => (tombstone.id === id ? tombstone : withoutPasswords(tombstone)));
 
 /** The CA keys are written before the descriptor and removed after it, so that it never names a key that is missing. */
 async function put(
@@ -155,7 +167,10 @@ async function noteDeletion(deps: DescriptorDeps, tenantId: string): Promise<voi
   }
   await removeCaKeys(deps, before, []);
   const writtenAt = clock.now().toISOString();
-  await descriptors.put({ ...before, writtenAt, tombstones, backups, clients: [] }, stored?.etag);
+  await descriptors.put(
+    { ...before, writtenAt, tombstones: tombstonesFor(before.tenant, tombstones), backups, clients: [] },
+    stored?.etag,
+  );
 }
 
 async function removeCaKeys(

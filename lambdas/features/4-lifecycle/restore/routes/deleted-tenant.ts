@@ -5,11 +5,12 @@ import { ApiError } from '../../../../api-kit/problem.ts';
 import { unknownTenant } from '../../../../api-kit/tenant-access.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { backupsEndOf, type Tombstone } from '../../../../model/tombstone.ts';
+import { lastUsersOf } from '../../inheritance/deleted-source.ts';
 
 /** The fields of the source tenant that a clone needs. */
 export type CloneSource = Pick<
   TenantRecord,
-  'tenantId' | 'cell' | 'spec' | 'firstIncarnation' | 'continues'
+  'tenantId' | 'cell' | 'spec' | 'firstIncarnation' | 'continues' | 'deferred' | 'users'
 > & {
   /** Absent if the tombstone of a deleted tenant has none. */
   readonly id: string | undefined;
@@ -49,10 +50,11 @@ export async function lastTombstone({ store }: Pick<ApiDeps, 'store'>, tenantId:
  * @throws NotFoundError, ApiError `conflict`
  */
 export async function deletedTenant(
-  { store, clock }: Pick<ApiDeps, 'store' | 'clock'>,
+  deps: Pick<ApiDeps, 'store' | 'clock' | 'descriptors'>,
   tenantId: string,
   into: string | undefined,
 ): Promise<CloneSource> {
+  const { store, clock } = deps;
   const tombstone = await lastTombstone({ store }, tenantId);
   const { cell, spec, deletedAt, incarnations, id } = tombstone;
   const keptUntil = backupsEndOf(tombstone, await store.listBackups(tenantId));
@@ -75,5 +77,14 @@ export async function deletedTenant(
       `${wasDeleted} by a release that did not keep the spec of deleted tenants, so it cannot be recreated. Its full snapshots are plain etcd snapshots: docs/guides/backups.md, "Deletion".`,
     );
   }
-  return { tenantId, cell, spec, id, firstIncarnation: incarnations?.first };
+  const users = await usersOfDeleted(deps, tenantId, tombstone);
+  return { tenantId, cell, spec, id, users, firstIncarnation: incarnations?.first };
+}
+
+export async function usersOfDeleted(
+  { descriptors }: Pick<ApiDeps, 'descriptors'>,
+  tenantId: string,
+  deleted: Pick<Tombstone, 'id' | 'spec' | 'users'>,
+): Promise<CloneSource['users']> {
+  return deleted.users ?? lastUsersOf(deleted, (await descriptors.get(tenantId))?.descriptor);
 }

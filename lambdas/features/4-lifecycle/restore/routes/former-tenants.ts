@@ -11,7 +11,7 @@ import { ApiError } from '../../../../api-kit/problem.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type Life, livesOf } from '../plan/former-tenants.ts';
 import { requireCloneName } from './clone-name.ts';
-import { type CloneSource, deletedParams, deletedTenant } from './deleted-tenant.ts';
+import { type CloneSource, deletedParams, deletedTenant, usersOfDeleted } from './deleted-tenant.ts';
 import { type RestoreBody, restore, restoreAnswers, restoreBody } from './restore.ts';
 
 const livesSchema = z.strictObject({
@@ -72,7 +72,7 @@ export const restoreLife = endpoint({
   summary: 'Restore a deleted tenant of this name, in place or into a new tenant',
   description:
     'Like `restoreTenant`, but from the backups of the deleted tenant with this id. An in-place restore replaces ' +
-    'all data of the current tenant of that name. The operation and the timeline record the source tenant and the ' +
+    'all data of the current tenant of that name, which keeps its users. The operation and the timeline record the source tenant and the ' +
     'caller.',
   params: deletedParams,
   body: restoreBody,
@@ -92,7 +92,9 @@ export const restoreLife = endpoint({
       );
     }
     const source = sourceOf(tenantId, life, living, body);
-    return restore(context, source, into === undefined ? living : undefined, body);
+    if (into === undefined) return restore(context, source, living, body);
+    const users = await usersOfDeleted(context.deps, tenantId, life);
+    return restore(context, { ...source, users }, undefined, body);
   },
 });
 

@@ -115,8 +115,10 @@ export function specFor(
   const spec = requireFitting({ ...wanted, grpc: input.grpc ?? 'shared' });
   requireSpace(bytes, spec);
   const version = versionFor(deps, etcdVersion, spec.version, input.version !== undefined);
-  // The clients of this data exist already. If it has authentication on, the spec follows once the cluster runs.
-  return { ...spec, version, auth: input.auth ?? 'off' };
+  // Existing clients that keep their certificates have no users, and would be locked out. All others need a new
+  // certificate, which creates their user. If the data has authentication on, it keeps that, and the spec follows.
+  const auth = input.auth ?? (spec.clientCas.length > 0 ? 'off' : spec.auth);
+  return { ...spec, version, auth };
 }
 
 /** A cluster that starts above its quota rejects writes. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
 import type { Behind } from '../../../../../contracts/api/restore/behind.ts';
 import { restoreToleranceMs } from '../../../../../contracts/backup/time-marks.ts';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
@@ -12,6 +12,7 @@ import type { LiveRevision, RequestedTarget } from '../../../../model/record/res
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { catalogueBetween } from '../../../2-records/backup/catalogue/own.ts';
 import { withSnapshotAfter } from '../../../2-records/backup/changes.ts';
+import { usableSnapshots } from '../../../2-records/backup/plan/choice.ts';
 import { spansFor } from '../../../2-records/backup/plan/choose.ts';
 import { ofTenant } from '../../../2-records/backup/plan/of-tenant.ts';
 import { shippingMemberOf } from '../../../2-records/backup/plan/turn.ts';
@@ -183,6 +184,22 @@ export async function fetchMissingWrites(deps: ApiDeps, point: RestorePoint): Pr
   if (catchUp === undefined || seen === undefined) return;
   await requestBackups(deps, seen, (tenant) =>
     target.kind === 'newest' ? withSnapshotAfter(tenant, requestedAt, 'new-chain') : undefined,
+  );
+}
+
+/**
+ * The backups of a tenant that gets the data of a deleted one. It keeps its clients, and so its own users.
+ * @throws ApiError `not-available`
+ */
+export async function backupsWithUsers(deps: ApiDeps, tenant: TenantRecord): Promise<Catalogue> {
+  const { tenantId, cell } = tenant;
+  const objects = deps.objectsOf(cellOf(deps, tenant));
+  const all = await readCatalogue({ store: deps.store, objects }, cell, tenantId);
+  const catalogue = catalogueFrom(ofTenant(all, tenant), tenant.firstIncarnation ?? 1);
+  if (usableSnapshots(catalogue).some(({ doubted }) => doubted === undefined)) return catalogue;
+  throw new ApiError(
+    'not-available',
+    `"${tenantId}" keeps its own users, and has no usable snapshot of them. Take one with "nanny backup create ${tenantId} --wait", or restore into a new tenant.`,
   );
 }
 

@@ -5,7 +5,6 @@
 import * as z from 'zod';
 import { plural } from '../../../../../contracts/api/amounts.ts';
 import { backupNameSchema } from '../../../../../contracts/api/backups/backup.ts';
-import { chooseVersion } from '../../../../../contracts/api/requests/choose-version.ts';
 import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
 import { behindSchema, lostSchema } from '../../../../../contracts/api/restore/behind.ts';
 import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
@@ -25,22 +24,20 @@ import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { noteOperation, resumeOperation } from '../../../../api-kit/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import type { Answer } from '../../../../api-kit/idempotency.ts';
-import { checkNewName, createFromBackup } from '../../../../api-kit/new-tenant.ts';
-import { newOperation, record } from '../../../../api-kit/operations.ts';
-import { placeIn, requireRoomIn } from '../../../../api-kit/placement.ts';
+import { checkNewName } from '../../../../api-kit/new-tenant.ts';
+import { newOperation } from '../../../../api-kit/operations.ts';
+import { requireRoomIn } from '../../../../api-kit/placement.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { isStranded, requireAccepted } from '../../../../api-kit/refusals.ts';
 import { announce, withOperation } from '../../../../api-kit/start-operation.ts';
 import { previewTeamLimits } from '../../../../api-kit/team-limits.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
-import { inheritedVersion, requireSafeVersion } from '../../../../api-kit/versions.ts';
 import { operationSchema } from '../../../../model/operation.ts';
 import { type Restore, storedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { deferCurrent, specForCopy } from '../../../1-cluster/operations/deferred.ts';
+import { deferCurrent } from '../../../1-cluster/operations/deferred.ts';
 import { ended } from '../../../1-cluster/operations/ended.ts';
-import { reachOf } from '../../../2-records/backup/catalogue/own.ts';
 import { restorePauseSeconds } from '../../../2-records/backup/plan/restore-duration.ts';
 import { withNewRestore } from '../../../2-records/restore-source/changes.ts';
 import { takesOverClients } from '../../../2-records/restore-source/plan/leases.ts';
@@ -51,13 +48,16 @@ import {
   withNewestUsers,
 } from '../../../2-records/restore-source/plan/users.ts';
 import { asRecovery } from '../../handover/supersede.ts';
+import { inheritedSpec } from '../../inheritance/inherit.ts';
 import { behindOf } from '../plan/behind.ts';
 import { describeOrigin } from '../plan/report.ts';
 import { lostBy } from '../plan/source.ts';
+import { clone, copyOf, whyThatCell } from './clone.ts';
 import { requireCloneName } from './clone-name.ts';
 import type { CloneSource } from './deleted-tenant.ts';
 import {
   acceptSuspectSchema,
+  backupsWithUsers,
   fetchMissingWrites,
   fetchUsers,
   requestedTargetOf,
@@ -239,8 +239,7 @@ export const cloneIntoTeam = endpoint({
 
 async function restoreLiving(context: Context, tenantId: string, body: RestoreBody): Promise<Answer> {
   const living = await requireTenant(context.deps, tenantId);
-  const source = body.into === undefined ? living : { ...living, spec: specForCopy(living) };
-  return restore(context, source, living, body);
+  return restore(context, living, living, body);
 }
 
 /**
@@ -260,8 +259,8 @@ export async function restore(
   // A dry run leaves the tenant unchanged, as a clone does, so it is accepted whenever a clone would be.
   if (living !== undefined) requireAccepted(living, into === undefined && !dryRun ? 'restore' : 'clone');
   if (into !== undefined) await requireUnusedName(context, into);
-  const spec =
-    into === undefined ? source.spec : { ...source.spec, version: cloneVersion(context, source, version) };
+  const copy = into === undefined ? undefined : copyOf(context, source, into, version);
+  const spec = copy ? inheritedSpec(copy.succession) : source.spec;
   const wanted = await resolveRestore(context, { ...source, spec }, living, body);
   const {
     pin,
@@ -281,16 +280,12 @@ export async function restore(
     segments: pin.segments,
     bytes: bytesOf(pin),
     seconds,
-    pauseSeconds: into === undefined ? restorePauseSeconds(pin.bytes + pin.segmentBytes) : null,
     coveredUntil: pin.contentAt,
     shortfallSeconds,
     doubt: pin.doubt ?? null,
     gap,
     behind,
-    lost:
-      into === undefined
-        ? lostBy(wanted.restore, { revision: pin.expectedRevision, since: pin.contentAt })
-        : null,
+    ...(copy ? { pauseSeconds: null, lost: null } : inPlaceEffects(wanted.restore)),
     ...leasesOf(pin, into ?? tenantId),
     userEffect: describeUsers(users),
   };
@@ -301,14 +296,23 @@ export async function restore(
   }
   if (users.kind === 'unsaved') await fetchUsers(deps, wanted);
   await fetchMissingWrites(deps, wanted);
-  const begun =
-    into === undefined
-      ? await inPlace(context, tenantId, wanted.restore, { estimate })
-      : await clone(context, { ...source, spec }, into, wanted.restore, { estimate });
+  const begun = copy
+    ? await clone(context, { ...source, spec }, copy, {
+        restore: wanted.restore,
+        message: `Clone ${describeRequest(context, wanted.restore)}`,
+        details: { estimate },
+      })
+    : await inPlace(context, tenantId, wanted.restore, { estimate });
   return {
     status: 202,
     body: { estimate, tenant: await documentOf(deps, begun.tenant), operation: begun.operation },
   };
+}
+
+function inPlaceEffects(wanted: Wanted) {
+  const { bytes, segmentBytes, expectedRevision: revision, contentAt: since } = wanted.pin;
+  const pauseSeconds = restorePauseSeconds(bytes + segmentBytes);
+  return { pauseSeconds, lost: lostBy(wanted, { revision, since }) };
 }
 
 /** A count that is not known to be complete may exceed any limit. */
@@ -344,15 +348,6 @@ async function requireRoom(
   await previewTeamLimits(deps, into, spec);
 }
 
-/** @throws InvalidRequestError if the version is not offered, ApiError if it is unsafe */
-function cloneVersion({ deps }: Context, source: CloneSource, version: string | undefined): string {
-  if (version === undefined) return inheritedVersion(deps.versions, source.spec.version);
-  const choice = chooseVersion(deps.versions, version);
-  if (!choice.ok)
-    throw new InvalidRequestError(choice.message, [{ field: 'version', message: choice.message }]);
-  return requireSafeVersion(deps.versions, choice.version);
-}
-
 async function requireUnusedName({ deps }: Context, into: string): Promise<void> {
   if ((await deps.store.get(into)) === undefined) return;
   throw new ApiError('conflict', `Tenant "${into}" already exists. Choose another name for the clone.`);
@@ -376,9 +371,10 @@ async function resolveRestore(
     observesAnew: true,
     refusal: `Nothing is restored from the backups of "${tenantId}"`,
   });
-  const { seen, living, furthest, catalogue, requestedAt } = point;
+  const { seen, living, furthest, requestedAt } = point;
+  const catalogue = former && seen ? await backupsWithUsers(deps, seen) : point.catalogue;
   const pin: Pin = { ...withNewestUsers(point.pin, catalogue), ...(endLeases && { endLeases }) };
-  const users = usersDeliveryOf(pin, catalogue, former === undefined ? seen : undefined, requestedAt);
+  const users = usersDeliveryOf(pin, catalogue, seen, requestedAt);
   if (compareVersions(minorOf(pin.etcdVersion), minorOf(spec.version)) > 0) {
     throw new ApiError(
       'version-refused',
@@ -452,37 +448,5 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted, detai
   if (supersededOperation)
     await deps.store.putOperation(ended(supersededOperation, 'failed', message, deps.clock.now()));
   await announce(context, tenant, operation);
-  return { tenant, operation };
-}
-
-const whyThatCell = (from: string): string => `A clone must be in the same cell as the backups of "${from}"`;
-
-async function clone(context: Context, source: CloneSource, into: string, wanted: Wanted, details: object) {
-  const { deps } = context;
-  const { tenantId: from, cell, spec, former } = source;
-  const { tenant, operation } = await createFromBackup(context, {
-    tenantId: into,
-    spec,
-    async place() {
-      await placeIn(deps, cell, into, spec.members, whyThatCell(from));
-      return cell;
-    },
-    restore: wanted,
-    details,
-    message: `Clone ${describeRequest(context, wanted)}`,
-    // `continues` lets the tenant also restore other backups of its deleted source. This does not apply to a deleted
-    // tenant that was addressed by id, because other tenants may have had the name in between.
-    more: (_operationId, number) =>
-      from === into ? { continues: { from: former ? number : reachOf(source), id: source.id } } : {},
-  });
-  const { operationId } = operation;
-  // The timeline of a deleted source is closed, and a later tenant of its name has nothing to do with the clone.
-  if (from !== into && former === undefined && (await deps.store.get(from)) !== undefined)
-    await record(
-      context,
-      { tenantId: from, operationId },
-      'seen',
-      `A clone of this tenant is being created: ${into}.`,
-    );
   return { tenant, operation };
 }

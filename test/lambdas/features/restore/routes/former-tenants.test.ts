@@ -117,6 +117,15 @@ describe('a reused name', () => {
     },
   );
 
+  test("keeps its own users when it gets the deleted tenant's data, and needs a snapshot of them", async () => {
+    const inPlace = () => world.send('POST', `/v1/lives/acme/${former}/restore`, { to: 'newest' });
+    expect((await inPlace()).body.detail).toContain('has no usable snapshot of them');
+    await backUp('01PRESENT', 5_000, '2026-11-22T12:00:00.000Z');
+    expect((await inPlace()).status).toBe(202);
+    const { pin } = (await world.store.get('acme'))!.restore!;
+    expect([pin.backupId, pin.users?.backupId]).toEqual(['01FORMER', '01PRESENT']);
+  });
+
   test('shows, after the next deletion, only the data of the last tenant', async () => {
     await backUp('01PRESENT', 5_000, '2026-11-22T12:00:00.000Z');
     await remove();
@@ -321,6 +330,7 @@ describe('a deleted tenant with the same name', () => {
     await create();
     const { items } = (await lives()).body;
     expect(items.map(({ backups }: { backups: unknown[] }) => backups.length)).toEqual([0, 1, 1]);
+    await backUp('01THIRD', 9_000, '2026-11-22T12:00:00.000Z');
     const estimateOf = async (id: string) =>
       (await restoreLife(id, { to: 'newest', dryRun: true })).body.estimate?.backupId;
     expect([await estimateOf(former), await estimateOf(present)]).toEqual(['01FORMER', '01PRESENT']);

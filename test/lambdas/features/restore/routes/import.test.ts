@@ -1,6 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { createClientCa } from '../../../../../cli/credentials/create-client-ca.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';
 import { createWorld } from '../../../api/world.ts';
+import { migrateFrom } from '../../migration/world.ts';
 
 let world: ReturnType<typeof createWorld>;
 beforeEach(() => {
@@ -40,6 +42,25 @@ describe('a tenant created from an uploaded snapshot', () => {
     // Once more for the same key, when the credentials expire before the upload does.
     expect((await lend({ ...file, key: body.key })).body.key).toBe(body.key);
     expect(world.lent).toEqual([body.key, body.key]);
+  });
+
+  test.each([
+    ['on', 'by default', false, undefined],
+    ['off', 'if it trusts a CA of existing clients', true, undefined],
+    ['off', 'on request', false, 'off'],
+    ['on', 'on request, also with a CA of existing clients', true, 'on'],
+  ])('has authentication %s %s, like a migrated one', async (expected, _, hasCa, auth) => {
+    const clientCas = hasCa ? [(await createClientCa(world.deps, 'own')).certificate] : [];
+    const spec = { auth, clientCas };
+    for (const { body } of [
+      await create(facts(await uploaded()), spec),
+      await world.send('PUT', '/v1/tenants/migrated', { spec, migrateFrom }),
+    ]) {
+      const warns = body.effects.some(({ message }) =>
+        message.startsWith('Unless the data has authentication'),
+      );
+      expect([body.tenant.spec.auth, warns]).toEqual([expected, expected === 'off']);
+    }
   });
 
   test('is restored from the upload, and the same request again answers the same operation', async () => {
