@@ -83,7 +83,7 @@ const accepted: Record<string, Row & { effects: string[]; asks: boolean }> = {
     spec: { users: { app: { write: ['/other/'] }, reader } },
     command: 'user set acme app --prefix /other/',
     form: [editUser('app', app), { write: '/other/' }],
-    effects: ['opens-access', 'removes-access'],
+    effects: ['opens-access', 'removes-access', 'interrupts-clients'],
     asks: true,
   },
   'a further prefix to read': {
@@ -97,7 +97,7 @@ const accepted: Record<string, Row & { effects: string[]; asks: boolean }> = {
     spec: { users: { app } },
     command: 'user remove acme reader',
     form: [removeUser('reader'), {}],
-    effects: ['removes-access'],
+    effects: ['removes-access', 'interrupts-clients'],
     asks: true,
   },
   'a shorter retention': {
@@ -198,7 +198,7 @@ describe.each(Object.entries(clients))('with %s', (client, make) => {
       await world.api.send('PATCH', '/v1/tenants/acme/users', { users: { bob: reader } });
       expect(await declare({})).toEqual({ effects: [], ...(isInteractive && { asks: false }) });
       expect(await declare({ users: undefined })).toEqual({
-        effects: ['removes-access'],
+        effects: ['removes-access', 'interrupts-clients'],
         ...(isInteractive && { asks: true }),
       });
       expect((await world.spec()).users).toEqual({ bob: reader });
