@@ -66,8 +66,11 @@ function refusalIn(line: string): Refusal | undefined {
       return { reason: 'wrong-password', user: shortName(fieldOf(line, 'user')) };
     case 'invalid auth token':
       return { reason: 'invalid-token' };
-    case 'cannot find a user for permission check':
-      return { reason: 'unknown-user', user: shortName(fieldOf(line, 'user-name')) };
+    case 'cannot find a user for permission check': {
+      // The name is empty for a certificate without a common name.
+      const user = shortName(fieldOf(line, 'user-name'));
+      return user === '' ? { reason: 'no-user' } : { reason: 'unknown-user', user };
+    }
     case 'failed to apply request': {
       if (error === 'auth: user name is empty') return { reason: 'no-user' };
       const user = userOfRequest(fieldOf(line, 'request'));

@@ -70,7 +70,7 @@ const messages: Readonly<Record<RefusalReason, (who: Who) => string>> = {
   'no-certificate': ({ address }) => `${address}: it has sent no certificate from a trusted CA.`,
   'wrong-password': ({ user }) => `User ${user}: wrong password, or no such user.`,
   'invalid-token': () => 'A client has sent an invalid token, and has to log in again.',
-  'no-user': () => 'A client has tried to write without a user name.',
+  'no-user': () => 'A client has neither logged in nor sent a certificate with a user name.',
   'unknown-user': ({ user }) => `User ${user}: permission denied, because etcd has no such user.`,
   'write-denied': ({ user }) => `User ${user}: permission denied for a write.`,
   'read-denied': () => 'Permission denied for a read. etcd does not reveal the user or the keys.',

@@ -68,6 +68,7 @@ test.each([
     { msg: 'cannot find a user for permission check', 'user-name': 'bob' },
     { reason: 'unknown-user', user: 'bob' },
   ],
+  [{ msg: 'cannot find a user for permission check', 'user-name': '' }, { reason: 'no-user' }],
   [write('/a'), { reason: 'write-denied', user: 'alice' }],
   [write('/a'.repeat(50_000)), { reason: 'write-denied', user: 'alice' }],
   [write('/a', 'auth: user name is empty'), { reason: 'no-user' }],
