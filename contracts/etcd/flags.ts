@@ -41,6 +41,12 @@ export const electionFlags = ['--heartbeat-interval=100', '--election-timeout=50
 const watchProgressInterval = '5s';
 
 /**
+ * A token expires after this long without use, by default after five minutes, and the Go client's new watches then
+ * keep failing (etcd#12385). It is not longer, because members hold every token for this time (decisions/0180).
+ */
+const tokenTtlSeconds = 25 * 3600;
+
+/**
  * The whole command line of etcd, without the program. `{{data}}` and `{{pki}}` are filled in by the nanny.
  * A flag that a minor does not know makes etcd exit at once, so nothing is rendered "just in case".
  */
@@ -80,6 +86,7 @@ export function renderEtcdArguments(input: EtcdFlagsInput): string[] {
     '--pre-vote=true',
     '--strict-reconfig-check=true',
     '--enable-grpc-gateway=true',
+    `--auth-token-ttl=${tokenTtlSeconds}`,
     '--logger=zap',
     '--log-outputs=stderr',
     '--log-level=info',

@@ -1,7 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
@@ -11,12 +10,9 @@ import { type PatroniCluster, startPatroni } from './support/scenarios/patroni.t
 
 /** The real Patroni logs in with a password, and is never restarted while its etcd cluster is replaced. */
 const tenantId = 'ha';
-/** etcd's default for --auth-token-ttl. */
-const tokenLifetimeMs = 300_000;
 const folder = mkdtempSync(join(tmpdir(), 'nanny-patroni-etcd-'));
 let cloud: TestCloud;
 let patroni: PatroniCluster;
-let loggedInAt: number;
 const { ways, whole } = newClusters(() => cloud, tenantId);
 
 beforeAll(async () => {
@@ -69,18 +65,10 @@ test.each(Object.keys(ways))(
   async (way) => {
     await ways[way](demoted);
     console.log(`Writable ${(await writable()).toFixed(1)} s after ${way}`);
-    loggedInAt = Date.now();
     await whole();
   },
   900_000,
 );
-
-test('Patroni outlives its token', async () => {
-  await sleep(loggedInAt + tokenLifetimeMs + 15_000 - Date.now());
-  const before = patroni.roles.length;
-  await writable();
-  expect(patroni.roles.slice(before)).toEqual([]);
-}, 900_000);
 
 test('a change of users and roles costs no failover', async () => {
   const before = patroni.roles.length;

@@ -56,6 +56,7 @@ test('the command line of etcd changes only on purpose', () => {
       "--pre-vote=true",
       "--strict-reconfig-check=true",
       "--enable-grpc-gateway=true",
+      "--auth-token-ttl=90000",
       "--logger=zap",
       "--log-outputs=stderr",
       "--log-level=info",
@@ -76,6 +77,13 @@ test('each minor version of etcd gets only flags that it supports', () => {
     expect(of(version)).not.toContain('experimental');
   }
   expect(() => of('3.4.45')).toThrow('3.5 is the oldest');
+});
+
+test.each(['3.5.35', '3.6.16', '3.7.3'])('on etcd %s, a token outlasts a day without use', (version) => {
+  const flag = renderEtcdArguments({ ...input, version }).find((each) =>
+    each.startsWith('--auth-token-ttl='),
+  );
+  expect(Number(flag?.split('=')[1])).toBeGreaterThan(24 * 3600);
 });
 
 test.each(sizesInOrder)('a Raft log of the largest requests fits into the memory of the size %s', (size) => {
