@@ -28,6 +28,7 @@ async function start(
   version: string,
   autoCompaction: EtcdSettings['autoCompaction'],
   limits: Pick<EtcdSettings, 'maxRequestKiB' | 'maxTxnOps'> = { maxRequestKiB: 1536, maxTxnOps: 128 },
+  serverLeaf: 'server' | 'peer' = 'server',
 ) {
   const folder = await mkdtemp(join(tmpdir(), 'etcd-flags-'));
   const pki = createPki({ clock: { now: () => new Date() } });
@@ -38,8 +39,9 @@ async function start(
   await mkdir(join(folder, 'pki'));
   await writeFile(join(folder, 'pki', 'ca.pem'), leaves.caBundle);
   for (const role of ['peer', 'server'] as const) {
-    await writeFile(join(folder, 'pki', `${role}.pem`), leaves[role]);
-    await writeFile(join(folder, 'pki', `${role}-key.pem`), keys[role], { mode: 0o600 });
+    const leaf = role === 'server' ? serverLeaf : role;
+    await writeFile(join(folder, 'pki', `${role}.pem`), leaves[leaf]);
+    await writeFile(join(folder, 'pki', `${role}-key.pem`), keys[leaf], { mode: 0o600 });
   }
   const rendered = renderEtcdArguments({
     version,
@@ -63,7 +65,8 @@ async function start(
     if (Date.now() > deadline) throw new Error(`etcd ${version} is not ready: ${log.slice(-3).join('\n')}`);
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
-  return { nanny, log };
+  const nameless = { ca: leaves.caBundle, cert: leaves.server, key: keys.server };
+  return { nanny, nameless, log };
 }
 
 function get(identity: Partial<Identity>, port: number, path: string, body?: unknown) {
@@ -147,6 +150,34 @@ describe.each(await etcdVersionsAtHand())('etcd %s with the rendered command lin
       });
       await stop();
     }
+  });
+
+  // The gateway calls etcd with the server's certificate, and only the header Accept marks its calls (etcd#23151).
+  test("the server's certificate has no common name, because a request without Accept would run as that user", async () => {
+    const withoutLogin = async (serverLeaf: 'server' | 'peer') => {
+      const { nameless } = await start(version, { mode: 'off' }, undefined, serverLeaf);
+      const post = (route: string, body: object) => get(nameless, 2379, `/v3/${route}`, body);
+      for (const name of ['root', 'etcd-peer']) {
+        await post('auth/user/add', { name, options: { no_password: true } });
+        await post('auth/user/grant', { user: name, role: 'root' });
+      }
+      expect((await post('auth/enable', {})).status).toBe(200);
+      const key = btoa('k');
+      const requests = {
+        'kv/range': { key },
+        'kv/put': { key },
+        'auth/user/list': {},
+        'cluster/member/list': {},
+        'lease/grant': { TTL: 5 },
+      };
+      const allowed: string[] = [];
+      for (const [route, body] of Object.entries(requests))
+        if ((await post(route, body)).status === 200) allowed.push(route);
+      await stop();
+      return allowed;
+    };
+    expect(await withoutLogin('server')).toEqual(['cluster/member/list', 'lease/grant']);
+    expect(await withoutLogin('peer')).toContain('kv/range');
   });
 
   test('starts with auto compaction by revision too', async () => {

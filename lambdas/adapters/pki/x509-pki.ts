@@ -38,7 +38,10 @@ export const controlPlaneSeconds = authoritySeconds;
 
 type LeafShape = Pick<LeafRequest, 'subject' | 'usages'>;
 
-/** The table "Certificates" in docs/development/internals.md. The server leaf has no CN: etcd's JSON gateway refuses one under auth. */
+/**
+ * The table "Certificates" in docs/development/internals.md. The server leaf must have no CN: etcd's JSON gateway runs a
+ * request without an Accept header as that user (etcd#23151).
+ */
 const memberLeaves: Readonly<Record<NannyLeafRole, LeafShape>> = {
   peer: {
     subject: { commonName: 'etcd-peer', organizationalUnit: 'peer' },

@@ -69,6 +69,7 @@ describe('the CA', () => {
 describe('member leaves', () => {
   test.each([
     ['peer', 'O=etcd-nanny\nOU=peer\nCN=etcd-peer', [oids.server, oids.client]],
+    // No CN: the JSON gateway would run requests without a login as that user (etcd#23151; the e2e suite "flags").
     ['server', 'O=etcd-nanny\nOU=server', [oids.server, oids.client]],
     ['admin', 'O=etcd-nanny\nOU=nanny-admin\nCN=etcd-nanny-admin', [oids.server, oids.client]],
     ['client', 'O=etcd-nanny\nOU=nanny-client\nCN=root', [oids.client]],
