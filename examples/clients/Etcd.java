@@ -11,6 +11,11 @@ import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.common.exception.CompactedException;
 import io.etcd.jetcd.common.exception.ErrorCode;
 import io.etcd.jetcd.common.exception.EtcdException;
+import io.etcd.jetcd.op.Cmp;
+import io.etcd.jetcd.op.CmpTarget;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.GetOption;
+import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchResponse;
 import io.grpc.Status;
@@ -20,6 +25,7 @@ import java.security.Security;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeoutException;
@@ -118,6 +124,28 @@ public final class Etcd {
       } catch (Exception error) {
         if (error.getCause() instanceof EtcdException cause && cause.getErrorCode() == ErrorCode.NOT_FOUND) return;
         Thread.sleep(500);
+      }
+    }
+  }
+
+  /**
+   * Waits for a lock, which is held until the lease is revoked or expires. Retry if it throws.
+   * Use it instead of getLockClient(): etcd's Lock service refuses restricted users that have to wait.
+   *
+   * @return a fencing token, which is higher for each new holder
+   */
+  public long acquire(ByteSequence key, long lease) throws Exception {
+    var isFree = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.createRevision(0));
+    var take = Op.put(key, ByteSequence.EMPTY, PutOption.builder().withLeaseId(lease).build());
+    var read = Op.get(key, GetOption.DEFAULT);
+    while (true) {
+      var result = call(client -> client.getKVClient().txn().If(isFree).Then(take, read).Else(read).commit());
+      var holder = result.getGetResponses().get(0).getKvs().get(0);
+      if (holder.getLease() == lease) return holder.getCreateRevision();
+      var options = WatchOption.builder().withRevision(result.getHeader().getRevision() + 1).build();
+      var changed = new CountDownLatch(1);
+      try (var watcher = client().getWatchClient().watch(key, options, response -> changed.countDown())) {
+        changed.await(10, SECONDS); // the watch may have ended
       }
     }
   }

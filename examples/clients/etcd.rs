@@ -2,6 +2,7 @@
 // restores. The library has no backoff, and resolves the name for each new connection.
 
 use etcd_client::{Certificate, Client, ConnectOptions, Error, Identity, TlsOptions, WatchOptions};
+use etcd_client::{Compare, CompareOp, PutOptions, Txn, TxnOp, TxnOpResponse};
 use std::{fs::read, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -83,5 +84,31 @@ pub async fn keep_alive(mut client: Client, lease: i64, ttl: Duration) {
             return;
         }
         sleep(PAUSE).await;
+    }
+}
+
+/// Waits for a lock, which is held until the lease is revoked or expires. Retry after an error.
+/// Use it instead of `Client::lock`: etcd's Lock service refuses restricted users that have to wait.
+/// Returns a fencing token, which is higher for each new holder.
+pub async fn acquire(mut client: Client, key: &str, lease: i64) -> Result<i64, Error> {
+    let attempt = Txn::new()
+        .when([Compare::create_revision(key, CompareOp::Equal, 0)])
+        .and_then([TxnOp::put(key, "", Some(PutOptions::new().with_lease(lease))), TxnOp::get(key, None)])
+        .or_else([TxnOp::get(key, None)]);
+    loop {
+        let result = client.txn(attempt.clone()).await?;
+        if let Some(TxnOpResponse::Get(read)) = result.op_responses().last() {
+            if let Some(holder) = read.kvs().iter().find(|holder| holder.lease() == lease) {
+                return Ok(holder.create_revision());
+            }
+        }
+        let revision = result.header().map_or(0, |header| header.revision());
+        let mut stream = client.watch(key, Some(WatchOptions::new().with_start_revision(revision + 1))).await?;
+        let change = async {
+            while stream.message().await?.is_some_and(|response| response.events().is_empty()) {}
+            Ok::<(), Error>(())
+        };
+        // The watch may have been canceled.
+        timeout(Duration::from_secs(10), change).await.unwrap_or(Ok(()))?;
     }
 }

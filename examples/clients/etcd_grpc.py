@@ -70,14 +70,7 @@ class Etcd:
                     if not revision:
                         yield read.kvs[0].value if read.kvs else b""
                         revision = read.header.revision
-                    create = etcdrpc.WatchCreateRequest(
-                        key=key.encode(), start_revision=revision + 1, progress_notify=True
-                    )
-                    # The library's own watcher does not resume, and its thread outlives the client.
-                    for response in etcdrpc.WatchStub(client.channel).Watch(
-                        iter([etcdrpc.WatchRequest(create_request=create)]),
-                        metadata=[*(client.metadata or ()), ("hasleader", "true")],
-                    ):
+                    for response in self._watch_after(client, key, revision):
                         if response.compact_revision:
                             revision = 0
                         if response.canceled:
@@ -104,6 +97,33 @@ class Etcd:
                 time.sleep(ttl / 3)
             except ERRORS:
                 time.sleep(0.5)
+
+    def acquire(self, key, lease_id):
+        """Waits for a lock, which is held until the lease is revoked or expires. Retry after ERRORS.
+
+        Use it instead of the library's lock(), whose keys are under /locks/, outside a restricted user's prefix.
+        Returns a fencing token, which is higher for each new holder.
+        """
+        while True:
+            with self.client() as client:
+                ops = client.transactions
+                _, results = client.transaction(
+                    [ops.create(key) == 0], [ops.put(key, "", lease_id), ops.get(key)], [ops.get(key)]
+                )
+                [(_, holder)] = results[-1]
+                if holder.lease_id == lease_id:
+                    return holder.create_revision
+                stream = self._watch_after(client, key, holder.response_header.revision)
+                next((response for response in stream if response.events or response.canceled), None)
+                stream.cancel()
+
+    def _watch_after(self, client, key, revision):
+        # The library's own watcher does not resume, and its thread outlives the client.
+        create = etcdrpc.WatchCreateRequest(key=key.encode(), start_revision=revision + 1, progress_notify=True)
+        return etcdrpc.WatchStub(client.channel).Watch(
+            iter([etcdrpc.WatchRequest(create_request=create)]),
+            metadata=[*(client.metadata or ()), ("hasleader", "true")],
+        )
 
     def _log_in(self, client):
         with self._lock:

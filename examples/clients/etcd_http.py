@@ -56,12 +56,7 @@ class Etcd(Etcd3Client):
                 if not revision:
                     yield base64.b64decode(read.get("kvs", [{}])[0].get("value", ""))
                     revision = int(read["header"]["revision"])
-                create = {"key": encoded, "start_revision": revision + 1, "progress_notify": True}
-                # Members send a progress notification every 5 s, unless they have just sent an event.
-                with self.session.post(
-                    self.get_url("/watch"), json={"create_request": create}, stream=True,
-                    headers={"Grpc-Metadata-Hasleader": "true"}, timeout=(CONNECT_SECONDS, 12),
-                ) as stream:
+                with self._watch_after(encoded, revision) as stream:
                     for line in filter(None, stream.iter_lines(chunk_size=None)):
                         response = json.loads(line).get("result", {"canceled": True})
                         if "compact_revision" in response:
@@ -88,6 +83,38 @@ class Etcd(Etcd3Client):
                 time.sleep(ttl / 3)
             except ERRORS:
                 time.sleep(0.5)
+
+    def acquire(self, key, lease):
+        """Waits for a lock, which is held until the lease is revoked or expires. Retry after ERRORS.
+
+        Use it instead of the library's lock(), whose keys are under /locks/, outside a restricted user's prefix.
+        Returns a fencing token, which is higher for each new holder.
+        """
+        encoded = base64.b64encode(key.encode()).decode()
+        read = {"request_range": {"key": encoded}}
+        attempt = {
+            "compare": [{"key": encoded, "target": "CREATE", "create_revision": 0}],
+            "success": [{"request_put": {"key": encoded, "lease": lease.id}}, read],
+            "failure": [read],
+        }
+        while True:
+            result = self.post(self.get_url("/kv/txn"), json=attempt)
+            [holder] = result["responses"][-1]["response_range"]["kvs"]
+            if int(holder.get("lease", 0)) == lease.id:
+                return int(holder["create_revision"])
+            with self._watch_after(encoded, int(result["header"]["revision"])) as stream:
+                for line in filter(None, stream.iter_lines(chunk_size=None)):
+                    response = json.loads(line).get("result", {"canceled": True})
+                    if "events" in response or "canceled" in response:
+                        break
+
+    def _watch_after(self, encoded_key, revision):
+        create = {"key": encoded_key, "start_revision": revision + 1, "progress_notify": True}
+        # Members send a progress notification every 5 s, unless they have just sent an event.
+        return self.session.post(
+            self.get_url("/watch"), json={"create_request": create}, stream=True,
+            headers={"Grpc-Metadata-Hasleader": "true"}, timeout=(CONNECT_SECONDS, 12),
+        )
 
     def _log_in(self):
         # A login is slow by design, and a member finishes it even if the client has given up.

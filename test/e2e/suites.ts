@@ -61,6 +61,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   cells: { features: ['api', 'deployment'] },
   check: { features: ['cli', 'deployment'], olderEtcd: true },
   'client-ca': { features: ['certificates'] },
+  'client-locks': { features: ['connection'] },
   clients: {
     features: ['connection', 'membership', 'dns'],
     busy: true,

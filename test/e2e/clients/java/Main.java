@@ -9,8 +9,10 @@ import io.etcd.jetcd.support.Observers;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -26,6 +28,13 @@ public final class Main {
   private Client plain;
 
   public static void main(String[] args) throws Exception {
+    if (args[0].equals("lock")) {
+      var etcd = new Etcd(args[1], args[2], args[3], args[4]);
+      long lease = afterTimeouts(() -> etcd.call(client -> client.getLeaseClient().grant(600)).getID());
+      System.out.println("waiting");
+      System.out.println("holding " + afterTimeouts(() -> etcd.acquire(bytes("app/lock"), lease)));
+      System.exit(0);
+    }
     for (int at = 2; at < args.length; at += 4) {
       new Main(args[0].equals("recipe"), args[1], args[at], args[at + 1], args[at + 2], args[at + 3]).start();
     }
@@ -105,6 +114,17 @@ public final class Main {
 
   private void say(String kind, Object text) {
     System.out.println(name + " " + kind + " " + String.valueOf(text).replace('\n', ' '));
+  }
+
+  /** The first requests of a new JVM can exceed the recipe's deadline. */
+  private static long afterTimeouts(Callable<Long> request) throws Exception {
+    while (true) {
+      try {
+        return request.call();
+      } catch (TimeoutException error) {
+        System.err.println(error);
+      }
+    }
   }
 
   private static ByteSequence bytes(String text) {

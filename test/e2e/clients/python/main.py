@@ -4,6 +4,7 @@ support/client-table/programs.ts describes the other arguments and the output.
 """
 
 import contextlib
+import importlib
 import itertools
 import os
 import sys
@@ -113,6 +114,20 @@ def run(name, folder, user, password):
     start(write, itertools.count(), 0.5)
 
 
+def lock(folder, user, password):
+    etcd = importlib.import_module(f"etcd_{protocol}").Etcd(endpoint, folder, user or None, password or None)
+    if protocol == "http":
+        lease = etcd.lease(600)
+    else:
+        with etcd.client() as client:
+            lease = client.lease(600).id
+    print("waiting", flush=True)
+    print("holding", etcd.acquire("app/lock", lease))
+
+
+if style == "lock":
+    lock(*logins)
+    sys.exit()
 for at in range(0, len(logins), 4):
     run(*logins[at : at + 4])
 # etcd3gw cannot start a watch once the main thread has ended.

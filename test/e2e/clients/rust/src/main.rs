@@ -23,6 +23,13 @@ struct Program {
 async fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().collect();
     let (is_recipe, endpoint) = (args[1] == "recipe", &args[2]);
+    if args[1] == "lock" {
+        let mut client = recipe::connect(endpoint, &args[3], &args[4], &args[5]).await?;
+        let lease = client.lease_grant(600, None).await?.id();
+        println!("waiting");
+        println!("holding {}", recipe::acquire(client, "app/lock", lease).await?);
+        return Ok(());
+    }
     let tasks = tokio::task::LocalSet::new();
     for login in args[3..].chunks(4) {
         let client = match is_recipe {
