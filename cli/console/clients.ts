@@ -16,6 +16,7 @@ import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
 import { currentConnection, issueClient } from '../credentials/client-files.ts';
 import { withEtcdUser } from '../credentials/client-user.ts';
 import { compactionWarning } from '../credentials/compaction-warning.ts';
+import { keysFor } from '../credentials/format-access.ts';
 import type { Api } from '../deployment/api.ts';
 import { chosenOwnName, ownNamesOf } from '../options/endpoint-options.ts';
 import { CliError } from '../system/errors.ts';
@@ -51,9 +52,10 @@ export async function connectionTexts(
     dnsEndpoints: endpoints,
     memberEndpoints,
     texts: formatsWhere(() => true).map((format) => {
-      const { user = defaultUser, usesPassword, kubernetes } = formats[format];
+      const { user = defaultUser, usesPassword, kubernetes, layout } = formats[format];
       const kind = kubernetes ? 'secrets' : usesPassword ? 'login' : 'certificate';
-      const text = kind === 'certificate' && renderConnection(connection, format, paths);
+      // A path depends on the user, whom the form has yet to name.
+      const text = kind === 'certificate' && !layout && renderConnection(connection, format, paths);
       return { format, user, kind, warning: compactionWarning(format, tenant), ...(text && { text }) };
     }),
   };
@@ -73,14 +75,17 @@ export async function clientFiles(
   const connection = format && (await connectionOf(api, tenant, dnsName));
   const { usesPassword, usesNoKeys, file } = formats[format ?? 'env'];
   const notes: string[] = [];
+  const progress = (line: string) => void notes.push(line);
+  const keys = format && (await keysFor(progress, api, tenant.tenantId, format, order));
   const { issued, login } = await withEtcdUser(
-    { world, progress: (line) => notes.push(line) },
+    { world, progress },
     api,
     tenant,
     { ...order, commonName: !usesPassword, permissions: usesNoKeys ? {} : undefined },
     (request) => issueClient(world, api, tenant.tenantId, { ...request, csr }).catch(explainLostKey),
   );
-  const settings = format && connection && renderConnection(connection, format, paths, 'dns', login);
+  const settings =
+    format && connection && renderConnection(connection, format, paths, 'dns', { login, keys });
   const { ca, certificate, key } = credentialFileNames;
   return {
     user: issued.user,

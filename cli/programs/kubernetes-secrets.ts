@@ -8,6 +8,7 @@ import {
   type PresentConnection,
 } from '../../contracts/api/connection/connection.ts';
 import { type ConnectionFormat, formats } from '../../contracts/api/connection/formats.ts';
+import type { KeyPath } from '../../contracts/api/connection/key-path.ts';
 import type { SecretsInput } from '../../contracts/api/connection/kubernetes-objects.ts';
 import { shellWord } from '../../contracts/api/shell-word.ts';
 import { clientCaBundle } from '../../contracts/spec/client-cas.ts';
@@ -52,6 +53,7 @@ export interface SecretsRequest extends ObjectNames {
   readonly out?: string | undefined;
   readonly serverDir?: string | undefined;
   readonly signer?: SecretsInput['signer'];
+  readonly keys?: KeyPath | undefined;
 }
 
 /** Issues a certificate, and prints or writes the Kubernetes objects and the settings of a format that has Secrets. */
@@ -69,7 +71,13 @@ export async function deliverSecrets(
   const { caBundle: ca, certificate, privateKey: key = '', user, notAfter } = issued;
   const manifests = objects({ name, namespace, endpoints, ca, certificate, key, signer });
   const yaml = manifests.map(toYaml).join('\n---\n');
-  const settings = format.settings({ connection, endpoints, files: credentialFilesIn(serverDir), name });
+  const settings = format.settings({
+    connection,
+    endpoints,
+    files: credentialFilesIn(serverDir),
+    name,
+    keys: request.keys,
+  });
   progress(
     `The certificate for "${user}" is valid until ${clockTime(notAfter, world.now())}. ` +
       'To renew it, run this command again and apply the Secrets.',

@@ -13,6 +13,8 @@ export interface Recipe {
   readonly call: (place: string, login: string | undefined) => string;
   /** A client of etcd's gateway: see `usesHttp` and `usesPassword` of the connection formats. */
   readonly usesHttp?: true;
+  /** It accepts a login while authentication is off, and so keeps working when it is turned on. */
+  readonly acceptsEarlyLogin?: true;
 }
 
 const noLogin = '"", ""';
@@ -26,6 +28,7 @@ const table = {
     file: 'etcd.go',
     comment: '//',
     call: (place, login = noLogin) => `client, err := Connect(${place}, ${login})`,
+    acceptsEarlyLogin: true,
   },
   java: {
     file: 'Etcd.java',
@@ -33,7 +36,13 @@ const table = {
     call: (place, login = noLogin) => `var etcd = new Etcd(${place}, ${login});`,
   },
   python: { file: 'etcd_grpc.py', comment: '#', call: python },
-  'python-http': { file: 'etcd_http.py', comment: '#', call: python, usesHttp: true },
+  'python-http': {
+    file: 'etcd_http.py',
+    comment: '#',
+    call: python,
+    usesHttp: true,
+    acceptsEarlyLogin: true,
+  },
   node: {
     file: 'etcd.mjs',
     comment: '//',
@@ -58,7 +67,7 @@ export const recipes: Readonly<Record<RecipeName, Recipe>> = table;
  */
 export async function renderRecipe(
   { repoDir, docsDir = join(repoDir, 'docs') }: Pick<World, 'repoDir' | 'docsDir'>,
-  { file, comment, call }: Recipe,
+  { file, comment, call, acceptsEarlyLogin }: Recipe,
   endpoint: string,
   folder: string,
   login?: Login,
@@ -73,7 +82,7 @@ export async function renderRecipe(
   });
   const quoted = (...texts: string[]) => texts.map((text) => JSON.stringify(text)).join(', ');
   // Source code gets committed, so it names only the password's file.
-  const user = login?.isNeeded ? `${quoted(login.user)}, password` : undefined;
+  const user = login && (login.isNeeded || acceptsEarlyLogin) ? `${quoted(login.user)}, password` : undefined;
   const password = user ? `${comment} The password is the line in ${quoted(passwordFileIn(folder))}.\n` : '';
   return `${comment} To connect: ${call(quoted(endpoint, folder), user)}\n${password}\n${source}`;
 }

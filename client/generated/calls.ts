@@ -266,7 +266,7 @@ export interface Calls {
     output: Schemas['Dismissal'];
   };
   getConnection: {
-    input: { tenantId: string; query?: { format?: 'env' | 'json' | 'etcdctl' | 'kube-apiserver' | 'patroni' | 'apisix' | 'curl' | 'vault' | 'prometheus' | 'k3s'; endpoints?: 'dns' | 'members' | 'own'; dir?: string; ifId?: string } };
+    input: { tenantId: string; query?: { format?: 'env' | 'json' | 'etcdctl' | 'kube-apiserver' | 'patroni' | 'apisix' | 'curl' | 'vault' | 'traefik' | 'prometheus' | 'k3s'; endpoints?: 'dns' | 'members' | 'own'; dir?: string; ifId?: string } };
     output: Schemas['Connection'];
   };
   openTunnel: {

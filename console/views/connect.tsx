@@ -19,7 +19,7 @@ function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsNam
 }
 
 const needs = {
-  certificate: 'These settings need a client certificate.',
+  certificate: 'This client needs a certificate.',
   login:
     'This client uses HTTP, so it needs a certificate without a common name, and a login. Issue them to get its settings.',
   secrets: 'This client reads its credentials from Kubernetes Secrets, which only the CLI creates.',

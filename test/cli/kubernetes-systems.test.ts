@@ -60,7 +60,7 @@ describe('nanny connect', () => {
   test('coredns names the files of its Secret where that is mounted, with a certificate for a year', async () => {
     const { json } = await run('connect acme --format coredns --namespace dns --server-dir /certs/ --json');
     expect(json.settings).toBe(
-      `etcd {\n    path /skydns\n    endpoint ${url}\n    tls "/certs/client.pem" "/certs/client-key.pem" "/certs/ca.pem"\n}\n`,
+      `etcd {\n    path "/skydns"\n    endpoint ${url}\n    tls "/certs/client.pem" "/certs/client-key.pem" "/certs/ca.pem"\n}\n`,
     );
     const [{ metadata, data }] = json.manifests;
     const certificate = new X509Certificate(atob(data['client.pem']));

@@ -63,5 +63,5 @@ test('control characters in a password are escaped in a configuration file', asy
   const login = { user: 'root', password: 'a\u0085b: c\u2028d: e', isSet: false };
   const files = { ca: 'ca', certificate: 'c', key: 'k' };
   for (const format of ['patroni', 'apisix'] as const)
-    expect(renderConnection(connection, format, files, 'dns', login)).not.toMatch(acts);
+    expect(renderConnection(connection, format, files, 'dns', { login })).not.toMatch(acts);
 });

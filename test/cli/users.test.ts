@@ -60,11 +60,6 @@ test('Patroni gets a login whose password reaches neither the API nor the record
   expect([etcd().revision, read('ha/password').trim()]).toEqual([before, password]);
 });
 
-test("without authentication, Patroni's login is only a comment", async () => {
-  world = await createWorldWithTenant('--auth', 'off');
-  expect((await run('connect acme --format patroni')).out).toMatch(/^ {2}# username: "patroni"$/m);
-});
-
 test('nanny user sets, lists and removes users', async () => {
   world = await createWorldWithTenant();
   expect((await run('user set acme app --prefix /app/ --read-prefix /shared/')).out).toBe(

@@ -45,6 +45,18 @@ test('each format gets the permissions that the CLI gives it', async () => {
   expect((await users()).prometheus).toEqual({});
 });
 
+test("settings follow the user's permissions, or are refused, as in the CLI", async () => {
+  await world.send('PATCH', '/v1/tenants/acme/users', { users: { team: { write: ['/team-a/'] } } });
+  const { texts } = await call<ConnectionTexts>('connection/acme');
+  expect(texts.find(({ format }) => format === 'vault')).not.toHaveProperty('text');
+  expect((await issue({ user: 'team', format: 'vault' })).settings).toMatch(/path += "\/team-a\/"/);
+  for (const [format, reason] of [
+    ['traefik', 'no path that traefik can use'],
+    ['kube-apiserver', 'only root may do'],
+  ])
+    expect(await issue({ user: 'team', format })).toMatchObject({ message: expect.stringContaining(reason) });
+});
+
 test('a removed user gets no certificate', async () => {
   await issue({ user: 'alice' });
   await world.send('PATCH', '/v1/tenants/acme/users', { users: { alice: null } });

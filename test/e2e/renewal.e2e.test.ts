@@ -23,8 +23,8 @@ beforeAll(async () => {
   const { version } = await cloud.create('acme', { members: 1 });
   renewer = newReader((await world.etcdBinaries(version)).etcdctl);
   await renewer.run(`eval "$(nanny local env --state ${cloud.stateDir})"`);
-  await renewer.run('nanny connect acme --format kube-apiserver --user apiserver --out etcd');
-  await renewer.run('nanny policy renewer acme --user apiserver > policy.json');
+  await renewer.run('nanny connect acme --format kube-apiserver --out etcd');
+  await renewer.run('nanny policy renewer acme --user root > policy.json');
   await renewer.run(`eval "$(nanny local env --state ${cloud.stateDir} --policy policy.json)"`);
   server = await launchKubeApiserver(cloud, async () =>
     readFileSync(join(renewer.home, 'etcd/kube-apiserver.flags'), 'utf8').trim().split('\n'),
@@ -63,7 +63,7 @@ test('kube-apiserver writes through three renewals without an error, and then us
 });
 
 test("the renewer's policy gives it no other certificate", async () => {
-  for (const command of ['cert renew other --tenant acme --user root', 'cert issue acme --user apiserver'])
+  for (const command of ['cert renew other --tenant acme --user other', 'cert issue acme --user root'])
     expect(await renewer.run(`nanny ${command}`, [1])).toMatch(
       /The resource to allow is arn:aws:execute-api:/,
     );

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { printedFlags } from './support/kubernetes/api-server.ts';
 import { launchKubeApiserver } from './support/kubernetes/kube-apiserver.ts';
 import { startPatroni } from './support/scenarios/patroni.ts';
 import { pythonWithClients, pythonWithOldPatroni } from './support/scenarios/python-clients.ts';
-import { whileUsersAreAdded } from './support/scenarios/tenant-users.ts';
+import { setUser, whileUsersAreAdded } from './support/scenarios/tenant-users.ts';
 import { startVault } from './support/scenarios/vault.ts';
 
 /** Real programs use a default tenant with only the files of `nanny connect`, while its users change. */
@@ -69,3 +69,39 @@ test.for([
     expect([await patroni.primary(), await patroni.nodes[0].ask('/history')]).toEqual(['n1', []]);
   },
 );
+
+test('Patroni keeps its primary when authentication is turned on by the guide', async ({
+  onTestFinished,
+}) => {
+  await cloud.create('open', { auth: 'off' });
+  const folder = newFolder();
+  const connect = ['connect', 'open', '--format', 'patroni', '--user', 'patroni', '--out', folder];
+  expect(await cloud.cli(...connect)).toMatchObject({ code: 0 });
+  const file = join(folder, 'patroni.yml');
+  const generated = readFileSync(file, 'utf8');
+  writeFileSync(file, generated.replaceAll(/^ {2}(username|password):.*$/gm, ''));
+  const patroni = await startPatroni(cloud, folder);
+  onTestFinished(() => patroni.stop());
+
+  await setUser(
+    cloud,
+    'open',
+    'patroni',
+    '--prefix',
+    '/service/',
+    '--password-file',
+    join(folder, 'password'),
+  );
+  writeFileSync(file, generated);
+  patroni.reloadWith(folder);
+  await patroni.reachEtcd();
+  // patronictl is a new process, and so starts with the login while authentication is off.
+  await patroni.patronictl('list');
+
+  const before = patroni.roles.length;
+  expect(await cloud.cli('update', 'open', '--auth', 'on', '--yes', '--wait')).toMatchObject({ code: 0 });
+  expect((await cloud.cli('etcdctl', 'open', '--', 'auth', 'status')).stdout).toContain('Status: true');
+  await patroni.reachEtcd();
+  await patroni.reachEtcd();
+  expect([await patroni.primary(), patroni.roles.slice(before)]).toEqual(['n1', []]);
+}, 600_000);

@@ -8,13 +8,13 @@ import {
   type PresentConnection,
 } from '../../../contracts/api/connection/connection.ts';
 import {
+  type ClientInput,
   type ConnectionFormat,
   defaultUser,
   type Format,
   formats,
   formatsWhere,
 } from '../../../contracts/api/connection/formats.ts';
-import type { Login } from '../../../contracts/api/connection/json-clients.ts';
 import { renderConnection } from '../../../contracts/api/connection/render.ts';
 import { httpOf, withPort } from '../../../contracts/etcd/addresses.ts';
 import { rootUser } from '../../../contracts/spec/users.ts';
@@ -26,6 +26,7 @@ import {
 } from '../../credentials/client-files.ts';
 import { userNameFor, withEtcdUser } from '../../credentials/client-user.ts';
 import { compactionWarning } from '../../credentials/compaction-warning.ts';
+import { keysFor } from '../../credentials/format-access.ts';
 import { readInstalled } from '../../credentials/installed-client.ts';
 import { passwordFileIn } from '../../credentials/password.ts';
 import { userName } from '../../credentials/user-name.ts';
@@ -158,11 +159,12 @@ async function connect(context: CommandContext, options: ConnectOptions, tenantI
     passwordFile: absolute(options.passwordFile),
     out,
   };
+  const keys = await keysFor(context.progress, api, tenantId, options.format, wanted);
   if (format.kubernetes !== undefined) {
     const signer =
       format.kubernetes.signs && tenant && (await signerFor(context, tenant, options.clientCaKey));
     await withEtcdUser(context, api, known, { ...wanted, ttlSeconds: options.ttl ?? 365 * day }, (client) =>
-      deliverSecrets(context, api, connection, { ...options, client, serverDir, signer }),
+      deliverSecrets(context, api, connection, { ...options, client, serverDir, signer, keys }),
     );
     return;
   }
@@ -176,6 +178,7 @@ async function connect(context: CommandContext, options: ConnectOptions, tenantI
     user: wanted.user,
     files,
     login,
+    keys,
   });
 }
 
@@ -184,7 +187,7 @@ async function deliverFiles(
   { world, progress, print }: CommandContext,
   { out, serverDir, ...options }: ConnectOptions,
   connection: PresentConnection,
-  { user, files, login }: { user: string; files: CredentialFiles; login: Login | undefined },
+  { user, files, login, keys }: ClientInput & { user: string; files: CredentialFiles },
 ): Promise<void> {
   const recipe = options.recipe && recipes[options.recipe];
   const folder = dirname(files.ca);
@@ -193,7 +196,7 @@ async function deliverFiles(
   const endpoint = recipe?.usesHttp && connection.httpPort ? withPort(url, connection.httpPort) : url;
   const text = recipe
     ? await renderRecipe(world, recipe, endpoint, dirname(named.ca), login)
-    : renderConnection(connection, options.format, named, options.endpoints, login);
+    : renderConnection(connection, options.format, named, options.endpoints, { login, keys });
   const document = JSON.parse(renderConnection(connection, 'json', files, options.endpoints));
   if (out === undefined) {
     progress(

@@ -15,6 +15,7 @@ import {
   requireValidTtl,
   writeClient,
 } from '../../credentials/client-files.ts';
+import { requireUserFor } from '../../credentials/format-access.ts';
 import { userName } from '../../credentials/user-name.ts';
 import type { Api } from '../../deployment/api.ts';
 import {
@@ -79,7 +80,12 @@ export function defineKubernetes(define: Define): void {
         )
         .option('--out <dir>', 'directory for the certificate and flags (default: ./<tenant>-etcd)')
         .option('--server-dir <dir>', 'path of these files on the API server (default: same as --out)')
-        .option('--user <name>', 'user name in the client certificate', userName, 'root')
+        .option(
+          '--user <name>',
+          'user name in the client certificate; only root may compact',
+          userName,
+          'root',
+        )
         .addOption(durationOption('--ttl <time>', 'validity period of the certificate', '1y'))
         .addOption(timeoutOption())
         .addHelpText(
@@ -92,6 +98,7 @@ export function defineKubernetes(define: Define): void {
     // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
     async (context, options, tenantId) => {
       requireValidTtl(options.ttl);
+      requireUserFor('kube-apiserver', options.user);
       const api = await context.api();
       const load = {
         nodes: options.nodes ?? defaultNodes,

@@ -1,6 +1,7 @@
 import { rootUser } from '../../spec/users.ts';
 import type { CredentialFiles, PresentConnection } from './connection.ts';
 import { apisix, type Login, patroni } from './json-clients.ts';
+import { type KeyLayout, type KeyPath, keyLayouts } from './key-path.ts';
 import { kubeApiserverFlags } from './kube-apiserver.ts';
 import type { Manifest, SecretsInput } from './kubernetes-objects.ts';
 import { prometheus } from './prometheus.ts';
@@ -18,15 +19,22 @@ import {
   kamajiObjects,
   kamajiSettings,
 } from './systems.ts';
+import { traefik } from './traefik.ts';
 import { vault } from './vault.ts';
 
-export interface SettingsInput {
+/** What the settings take from the client's user. */
+export interface ClientInput {
+  readonly login?: Login | undefined;
+  /** @default the client's usual path */
+  readonly keys?: KeyPath | undefined;
+}
+
+export interface SettingsInput extends ClientInput {
   readonly connection: PresentConnection;
   readonly endpoints: readonly string[];
   readonly files: CredentialFiles;
   /** As in `SecretsInput`. */
   readonly name: string;
-  readonly login?: Login | undefined;
 }
 
 export interface Format {
@@ -43,8 +51,10 @@ export interface Format {
    * has a common name (etcd, server/embed/serve.go). These clients get a certificate without one, and a password.
    */
   readonly usesPassword?: true;
-  /** The user of a client for which none is chosen. Only `root` may compact and manage users. @default `client` */
+  /** The user of a client for which none is chosen. `root` is for clients that no other user can run. @default `client` */
   readonly user?: string;
+  /** For a client that keeps its keys under one path. */
+  readonly layout?: KeyLayout;
   /** The client uses no keys, so its user gets no permissions. */
   readonly usesNoKeys?: true;
   /** It speaks HTTP, which a tenant with native gRPC serves on a port of its own. */
@@ -100,7 +110,8 @@ const table = {
     source: 'patroni/patroni: patroni/dcs/etcd3.py',
     file: 'patroni.yml',
     user: 'patroni',
-    settings: ({ connection, endpoints, files, login }) => patroni(connection, endpoints, files, login),
+    layout: keyLayouts.patroni,
+    settings: patroni,
     usesPassword: true,
     usesHttp: true,
   },
@@ -108,7 +119,8 @@ const table = {
     source: 'apache/apisix: apisix/cli/etcd.lua',
     file: 'config.yaml',
     user: 'apisix',
-    settings: ({ connection, endpoints, files, login }) => apisix(connection, endpoints, files, login),
+    layout: keyLayouts.apisix,
+    settings: apisix,
     usesPassword: true,
     usesHttp: true,
   },
@@ -125,8 +137,16 @@ const table = {
     source: 'hashicorp/vault: physical/etcd/etcd3.go',
     file: 'storage.hcl',
     user: 'vault',
-    settings: ({ endpoints, files }) => vault(endpoints, files),
+    layout: keyLayouts.vault,
+    settings: ({ endpoints, files, keys }) => vault(endpoints, files, keys),
     compactedBy: 'tenant',
+  },
+  traefik: {
+    source: 'traefik/traefik: pkg/provider/kv/kv.go',
+    file: 'traefik.yml',
+    user: 'traefik',
+    layout: keyLayouts.traefik,
+    settings: ({ endpoints, files, keys }) => traefik(endpoints, files, keys),
   },
   prometheus: {
     source: 'prometheus/prometheus: scrape_config in configuration.md',
@@ -172,6 +192,7 @@ const table = {
     source: 'cilium/cilium: Documentation/installation/k8s-install-external-etcd.rst',
     file: 'values.yaml',
     user: 'cilium',
+    layout: keyLayouts.cilium,
     settings: ({ endpoints }) => ciliumValues(endpoints),
     compactedBy: 'tenant',
     kubernetes: {
@@ -184,7 +205,8 @@ const table = {
     source: 'coredns/coredns: plugin/etcd/setup.go',
     file: 'Corefile.etcd',
     user: 'coredns',
-    settings: ({ endpoints, files }) => coreDnsPlugin(endpoints, files),
+    layout: keyLayouts.coredns,
+    settings: ({ endpoints, files, keys }) => coreDnsPlugin(endpoints, files, keys),
     compactedBy: 'tenant',
     kubernetes: {
       objects: coreDnsSecrets,

@@ -5,23 +5,19 @@ import {
   type EndpointChoice,
   type PresentConnection,
 } from './connection.ts';
-import { type ConnectionFormat, formats } from './formats.ts';
-import type { Login } from './json-clients.ts';
+import { type ClientInput, type ConnectionFormat, formats } from './formats.ts';
 
-/**
- * Renders the connection in a client's own configuration format, with a final newline.
- * @param login for formats that support password authentication
- */
+/** Renders the connection in a client's own configuration format, with a final newline. */
 export function renderConnection(
   given: PresentConnection,
   format: ConnectionFormat,
   files: CredentialFiles,
   choice: EndpointChoice = 'dns',
-  login?: Login,
+  client: ClientInput = {},
 ): string {
   const connection = formats[format].usesHttp ? forHttp(given) : given;
   const endpoints = chosenEndpoints(connection, choice);
-  return formats[format].settings({ connection, endpoints, files, name: connection.tenantId, login });
+  return formats[format].settings({ connection, endpoints, files, name: connection.tenantId, ...client });
 }
 
 function forHttp(connection: PresentConnection): PresentConnection {

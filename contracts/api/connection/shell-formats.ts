@@ -20,7 +20,8 @@ export function variables(
     ['ETCDCTL_CACERT', files.ca],
     ['ETCDCTL_CERT', files.certificate],
     ['ETCDCTL_KEY', files.key],
-    ...(login?.isNeeded ? [['ETCDCTL_USER', `${login.user}:${login.password}`] as const] : []),
+    // While authentication is off, etcdctl ignores the login (`getToken` in etcd's client/v3/client.go).
+    ...(login ? [['ETCDCTL_USER', `${login.user}:${login.password}`] as const] : []),
     ['ETCD_ENDPOINTS', list],
     ['ETCD_CACERT', files.ca],
     ['ETCD_CERT', files.certificate],
@@ -54,12 +55,15 @@ export const etcdctlCommand = (endpoints: readonly string[], files: CredentialFi
     `--key=${shellWord(files.key)}`,
   ].join(' ')}\n`;
 
-/** A shell function that calls etcd's JSON gateway. A token expires after five minutes, so it logs in for each call. */
+/**
+ * A shell function that calls etcd's JSON gateway. It logs in for each call, because a restart of the member ends a
+ * token. While authentication is off, it gets no token, and curl omits the empty header.
+ */
 export function curlFunction(endpoint: string, files: CredentialFiles, login?: Login): string {
   const tls = `--cacert ${shellWord(files.ca)} --cert ${shellWord(files.certificate)} --key ${shellWord(files.key)}`;
   const curl = `curl --silent --show-error ${tls}`;
   const url = shellWord(`${endpoint}/v3/`);
-  const body = login?.isNeeded && JSON.stringify({ name: login.user, password: login.password });
+  const body = login && JSON.stringify({ name: login.user, password: login.password });
   const calls = body
     ? [
         `  etcd_token=$(printf %s ${shellWord(body)} | ${curl} --data @- ${url}auth/authenticate |`,

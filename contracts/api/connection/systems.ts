@@ -1,5 +1,6 @@
 import { yamlString } from '../plain-text.ts';
 import { type CredentialFiles, credentialFileNames } from './connection.ts';
+import { type KeyPath, keyLayouts } from './key-path.ts';
 import { type Manifest, type SecretsInput, secret } from './kubernetes-objects.ts';
 
 /** Secrets and settings of the systems in formats.ts, which names the source of each shape. */
@@ -101,10 +102,10 @@ export const coreDnsSecrets = ({ name, namespace, ca, certificate, key }: Secret
 const corefileToken = (text: string): string => `"${text.replaceAll('"', '\\"')}"`;
 
 /** The plugin's block, for a server block of the Corefile. */
-export const coreDnsPlugin = (endpoints: readonly string[], files: CredentialFiles): string =>
+export const coreDnsPlugin = (endpoints: readonly string[], files: CredentialFiles, keys?: KeyPath): string =>
   lines(
     'etcd {',
-    '    path /skydns',
+    `    path ${corefileToken((keys?.path ?? keyLayouts.coredns.usual).slice(0, -1))}`,
     `    endpoint ${endpoints.join(' ')}`,
     `    tls ${[files.certificate, files.key, files.ca].map(corefileToken).join(' ')}`,
     '}',

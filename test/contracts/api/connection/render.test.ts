@@ -72,7 +72,7 @@ deployment:
   etcd:
     host:
       - "https://acme.etcd-nanny.internal:2379"
-    prefix: /apisix
+    prefix: "/apisix"
     tls:
       cert: "/etc/acme/client.pem"
       key: "/etc/acme/client-key.pem"
@@ -92,6 +92,16 @@ etcd_curl() {
   tls_cert_file = "/etc/acme/client.pem"
   tls_key_file  = "/etc/acme/client-key.pem"
 }
+`,
+  traefik: `providers:
+  etcd:
+    endpoints:
+      - "acme.etcd-nanny.internal:2379"
+    rootKey: "traefik"
+    tls:
+      ca: "/etc/acme/ca.pem"
+      cert: "/etc/acme/client.pem"
+      key: "/etc/acme/client-key.pem"
 `,
   prometheus: `scrape_configs:
   - job_name: "etcd-acme"
@@ -131,12 +141,12 @@ describe('connection formats', () => {
     },
   );
 
-  test('Patroni and APISIX get their login as a comment while authentication is off', () => {
+  test('while authentication is off, Patroni gets its login, and APISIX gets it as a comment', () => {
     const login = { user: 'ha', password: 'it"s #1', isNeeded: false };
     const render = (format: 'patroni' | 'apisix', isNeeded: boolean) =>
-      renderConnection(connection, format, files, 'dns', { ...login, isNeeded });
+      renderConnection(connection, format, files, 'dns', { login: { ...login, isNeeded } });
     expect(render('patroni', true)).toContain('\n  username: "ha"\n  password: "it\\"s #1"\n');
-    expect(render('patroni', false)).toContain('\n  # username: "ha"\n  # password');
+    expect(render('patroni', false)).toMatch(/Patroni before 3\.3\.9.*\n {2}username: "ha"\n {2}password/);
     expect(render('apisix', true)).toContain('\n    user: "ha"\n    password: "it\\"s #1"\n    tls:\n');
     expect(render('apisix', false)).toContain(
       '\n    # Once authentication is on, and not before:\n    # user: "ha"\n    # password: "it\\"s #1"\n    tls:\n',

@@ -51,6 +51,8 @@ export interface PatroniCluster {
   patronictl(...args: string[]): Promise<void>;
   /** Restarts Patroni on one node after the other, with the `patroni.yml` in this folder. */
   restartWith(etcd: string): Promise<void>;
+  /** Has every node reload its configuration, with the `patroni.yml` in this folder. */
+  reloadWith(etcd: string): void;
   stop(): Promise<void>;
 }
 
@@ -197,6 +199,11 @@ export async function startPatroni(
           async () => (await node.ask<PatroniState>('/patroni')).dcs_last_seen > 0,
         );
       }
+    },
+    reloadWith(next) {
+      for (const { name } of nodes)
+        writeFileSync(join(folder, name, 'config/etcd.yml'), readFileSync(join(next, 'patroni.yml')));
+      for (const child of children) child.kill('SIGHUP');
     },
     async reachEtcd(since = Date.now()) {
       for (const node of nodes) {

@@ -28,7 +28,8 @@ export const getConnection = endpoint({
   description:
     '`format=json` (the default) returns the document below. The other formats return the same details as ' +
     'text/plain client configuration, which refers to the files ca.pem, client.pem and client-key.pem in the ' +
-    'folder `dir`. By default, `endpoints` contains the stable DNS name of the tenant. `endpoints=members` ' +
+    "folder `dir`, and uses the client's default key path. " +
+    'By default, `endpoints` contains the stable DNS name of the tenant. `endpoints=members` ' +
     'returns the current member addresses instead. Each address stops working when a repair, resize or upgrade ' +
     'replaces its member. `endpoints=own` uses the first name in `spec.dnsNames`, which survives a failover.',
   query: z.strictObject({
