@@ -45,6 +45,12 @@ test('each format gets the permissions that the CLI gives it', async () => {
   expect((await users()).prometheus).toEqual({});
 });
 
+test('a removed user gets no certificate', async () => {
+  await issue({ user: 'alice' });
+  await world.send('PATCH', '/v1/tenants/acme/users', { users: { alice: null } });
+  expect(await issue({ user: 'alice' })).toMatchObject({ message: expect.stringContaining('was removed') });
+});
+
 test("settings follow the user's permissions, or are refused, as in the CLI", async () => {
   await world.send('PATCH', '/v1/tenants/acme/users', { users: { team: { write: ['/team-a/'] } } });
   const { texts } = await call<ConnectionTexts>('connection/acme');
@@ -55,10 +61,4 @@ test("settings follow the user's permissions, or are refused, as in the CLI", as
     ['kube-apiserver', 'only root may do'],
   ])
     expect(await issue({ user: 'team', format })).toMatchObject({ message: expect.stringContaining(reason) });
-});
-
-test('a removed user gets no certificate', async () => {
-  await issue({ user: 'alice' });
-  await world.send('PATCH', '/v1/tenants/acme/users', { users: { alice: null } });
-  expect(await issue({ user: 'alice' })).toMatchObject({ message: expect.stringContaining('was removed') });
 });
