@@ -654,6 +654,7 @@ export interface Schemas {
       read?: Array<string>;
       write?: Array<string>;
       keep?: true;
+      newPassword?: true;
     } | null>;
     keepHigher?: boolean;
     keepUsers?: boolean;
@@ -717,6 +718,7 @@ export interface Schemas {
         read?: Array<string>;
         write?: Array<string>;
         keep?: true;
+        newPassword?: true;
       } | null>;
       keepHigher?: boolean;
       keepUsers?: boolean;

@@ -2,11 +2,13 @@
 
 import * as z from 'zod';
 import { etcdUsersSchema } from '../etcd/users.ts';
-import { managedUserSchema, passwordHashSchema } from '../spec/users.ts';
+import { managedUserSchema, passwordHashSchema, permissionsSchema } from '../spec/users.ts';
 
 export const userPartSchema = z.enum([
   // The user exists, holds its own role, and that role has exactly the prefixes.
   'permissions',
+  // It gains `adds`, and keeps what it has in etcd.
+  'additions',
   // It holds no other role.
   'roles',
   // It has the given password, or none if none is given.
@@ -25,6 +27,7 @@ const wantedUserSchema = z.strictObject({
   passwordHash: passwordHashSchema.optional(),
   /** The parts to write. All others stay as etcd has them. Release 0.8 omits it: see `writesOf`. */
   writes: z.array(userPartSchema).optional(),
+  adds: permissionsSchema.optional(),
 });
 
 export type WantedUser = z.infer<typeof wantedUserSchema>;
@@ -86,6 +89,6 @@ export function writesOf(user: WantedUser, mode: UsersOrder['mode'], exists: boo
 /** A nanny of release 0.8 refuses an order with a field that it does not know. */
 export const orderForRelease08 = ({ mode, users, auth }: UsersOrder): UsersOrder => ({
   mode,
-  users: users.map(({ writes: _writes, ...user }) => user),
+  users: users.map(({ writes: _writes, adds: _adds, ...user }) => user),
   ...(auth && { auth }),
 });

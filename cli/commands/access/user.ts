@@ -115,7 +115,8 @@ async function change(
   passwordHash?: string,
 ): Promise<void> {
   const api = await context.api();
-  const wish = { action: 'users', users: { [user]: wanted } } as const;
+  const planned = wanted && { ...wanted, ...(passwordHash && { newPassword: true as const }) };
+  const wish = { action: 'users', users: { [user]: planned } } as const;
   const plan = await planOf(api, tenantId, wish);
   if (plan?.action === 'none' && wanted?.keep && !wanted.read && passwordHash === undefined)
     throw new UsageError(`User "${user}" exists. Specify what to change, such as --prefix /app/.`);

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { memberNameSchema, ulidSchema } from '../../../contracts/spec/names.ts';
+import { permissionsSchema } from '../../../contracts/spec/users.ts';
 import { userPartSchema } from '../../../contracts/wire/users.ts';
 
 /** How many names the lists `removed` and `foreign` remember. */
@@ -20,6 +21,7 @@ const requestSchema = z.strictObject({
   sequence: z.int(),
   /** Empty for a removal. */
   writes: z.array(userPartSchema),
+  adds: permissionsSchema.optional(),
 });
 export type UserRequest = z.infer<typeof requestSchema>;
 

@@ -10,6 +10,7 @@ import {
   type Grant,
   grantsFor,
   grantsIn,
+  grantTypes,
   isSameGrant,
   isSameRange,
   losesReading,
@@ -37,6 +38,8 @@ interface Planned extends WantedUser {
   readonly existing: EtcdUser | undefined;
   /** The grants of its own role, if that exists. */
   readonly held: readonly Grant[] | undefined;
+  /** The grants that this role is to have. Undefined if it stays as it is. */
+  readonly grants: readonly Grant[] | undefined;
 }
 
 /** A repeated order changes nothing, and one that was interrupted can be repeated. @throws EtcdError, TransientError */
@@ -51,9 +54,7 @@ export async function applyUsers(etcd: AuthStore, order: UsersOrder): Promise<Us
   if (!isCheck) {
     const wanted = users.filter((user) => !deleted.includes(user) && !foreign.includes(user));
     await removeUsers(etcd, start, wanted, order.remove);
-    await all(
-      wanted.filter(({ writes }) => writes.includes('permissions')).map((user) => putRole(etcd, user)),
-    );
+    await all(wanted.map((user) => putRole(etcd, user)));
     // One at a time, because etcd computes a bcrypt hash for each new user.
     for (const user of wanted) await putUser(etcd, user);
     // Last, so that no client finds authentication on and its user missing.
@@ -75,12 +76,25 @@ export async function applyUsers(etcd: AuthStore, order: UsersOrder): Promise<Us
 function planned(user: WantedUser, { mode }: UsersOrder, { users, roles }: EtcdUsers): Planned {
   const existing = users.find(({ name }) => name === user.name);
   const held = roles.find(({ name }) => name === ownRoleOf(user.name))?.grants;
+  const writes = writesOf(user, mode, existing !== undefined, held !== undefined);
+  const effective = existing?.roles.includes(ownRoleOf(user.name)) ? held : [];
+  const added = writes.includes('additions') ? withAdded(effective, grantsFor(user.adds ?? {})) : undefined;
   return {
     ...user,
     existing,
     held,
-    writes: writesOf(user, mode, existing !== undefined, held !== undefined),
+    writes,
+    grants: writes.includes('permissions') ? grantsFor(user) : added,
   };
+}
+
+/** A role has one grant for each range. */
+function withAdded(held: readonly Grant[] = [], added: readonly Grant[]): Grant[] {
+  const combined = added.map((grant) => {
+    const differs = held.some((other) => isSameRange(grant, other) && other.type !== grant.type);
+    return differs ? { ...grant, type: grantTypes.readWrite } : grant;
+  });
+  return [...held.filter((grant) => !added.some((other) => isSameRange(grant, other))), ...combined];
 }
 
 /** Unlike `Promise.all`, it leaves no change running after a failure. */
@@ -114,7 +128,8 @@ const rangeOf = ({ key, rangeEnd }: Grant) => ({
 
 /** Grants before it revokes, so that a key in both the old and the new prefixes stays accessible. */
 async function putRole(etcd: AuthStore, user: Planned): Promise<void> {
-  const [name, wanted, held = []] = [ownRoleOf(user.name), grantsFor(user), user.held];
+  const [name, wanted, held = []] = [ownRoleOf(user.name), user.grants, user.held];
+  if (wanted === undefined) return;
   if (user.held === undefined) await etcd.call('roleAdd', { name });
   for (const grant of wanted.filter((each) => !held.some((other) => isSameGrant(each, other))))
     await etcd.call('roleGrantPermission', { name, permission: { type: grant.type, ...rangeOf(grant) } });
@@ -147,7 +162,7 @@ async function putUser(etcd: AuthStore, user: Planned): Promise<void> {
   const { name, writes, existing } = user;
   const held = await putLogin(etcd, user);
   const others = writes.includes('roles') ? [] : (existing?.roles ?? []);
-  const roles = new Set([...(writes.includes('permissions') ? [ownRoleOf(name)] : []), ...others]);
+  const roles = new Set([...(user.grants ? [ownRoleOf(name)] : []), ...others]);
   for (const role of roles) if (!held.includes(role)) await etcd.call('userGrantRole', { user: name, role });
   for (const role of held) if (!roles.has(role)) await etcd.call('userRevokeRole', { user: name, role });
 }

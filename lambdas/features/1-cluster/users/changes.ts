@@ -9,13 +9,15 @@ import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { UserRequest, UsersState } from '../../../model/record/users.ts';
 import { isRemoved, isWithoutLogin, otherAccessOf, passwordOf, permissionsOf, requestsOf } from './state.ts';
 import { stateAfter, statesIn, type UserState } from './states.ts';
-import { remembering, type StoredUser, withState, withStoredUsers } from './store.ts';
+import { type StoredUser, withState, withStoredUsers } from './store.ts';
 
 /** With `permissions`, the user gets exactly these and loses its other roles. Without, it keeps both. */
 export interface UserChange {
   readonly permissions?: Permissions | undefined;
-  /** The user keeps its other roles despite `permissions`. */
-  readonly keepsRoles?: boolean | undefined;
+  /** Instead of `permissions`: the user gains these. */
+  readonly adds?: Permissions | undefined;
+  /** The change holds only if root has made no user of this name. */
+  readonly isOffer?: boolean;
   readonly passwordHash?: string | undefined;
 }
 
@@ -29,12 +31,15 @@ export function withUsers(tenant: TenantRecord, changes: UserChanges): TenantRec
   const stored = new Map<string, StoredUser>();
   for (const [name, change] of Object.entries(changes)) {
     const state = stateOf(name);
-    const earlier = requests.get(name)?.writes ?? [];
-    const writes = change ? [...new Set([...earlier, ...partsOf(tenant, name, state, change)])] : [];
-    requests.set(name, { name, sequence, writes });
+    const held = permissionsOf(tenant, name);
+    requests.set(name, {
+      name,
+      sequence,
+      ...merged(requests.get(name), change, partsOf(tenant, name, state, change)),
+    });
     stored.set(name, {
-      state: stateAfter(state, change ? 'set' : 'remove'),
-      permissions: change?.permissions ?? permissionsOf(tenant, name),
+      state: stateAfter(state, change === null ? 'remove' : change.isOffer ? 'offer' : 'set'),
+      permissions: change?.permissions ?? (change?.adds ? sumOf(held, change.adds) : held),
       passwordHash: change?.passwordHash ?? passwordOf(tenant, name),
     });
   }
@@ -43,8 +48,27 @@ export function withUsers(tenant: TenantRecord, changes: UserChanges): TenantRec
   return withState(withStoredUsers(tenant, stored), noted);
 }
 
-function partsOf(tenant: TenantRecord, name: string, state: UserState, change: UserChange): UserPart[] {
-  const { permissions, passwordHash } = change;
+function merged(earlier: UserRequest | undefined, change: UserChange | null, parts: readonly UserPart[]) {
+  if (change === null) return { writes: [] };
+  const adds = change.adds ? sumOf(earlier?.adds, change.adds) : earlier?.adds;
+  return { writes: [...new Set([...(earlier?.writes ?? []), ...parts])], ...(adds && { adds }) };
+}
+
+function sumOf(one: Permissions = {}, other: Permissions): Permissions {
+  const both = (access: keyof Permissions) => [
+    ...new Set([...(one[access] ?? []), ...(other[access] ?? [])]),
+  ];
+  const [read, write] = [both('read'), both('write')];
+  return { ...(write.length > 0 && { write }), ...(read.length > 0 && { read }) };
+}
+
+function partsOf(
+  tenant: TenantRecord,
+  name: string,
+  state: UserState,
+  change: UserChange | null,
+): UserPart[] {
+  const { permissions, adds, passwordHash } = change ?? {};
   // Writing the permissions also completes a user that is created again, if that is interrupted.
   const isCreated =
     permissionsOf(tenant, name) === undefined || (passwordHash && isWithoutLogin(tenant, name));
@@ -52,7 +76,8 @@ function partsOf(tenant: TenantRecord, name: string, state: UserState, change: U
   const isReplaced = state === 'leaving';
   return [
     ...(permissions || isCreated ? (['permissions'] as const) : []),
-    ...((permissions && !change.keepsRoles) || isReplaced ? (['roles'] as const) : []),
+    ...(adds ? (['additions'] as const) : []),
+    ...(permissions || isReplaced ? (['roles'] as const) : []),
     ...(passwordHash || isReplaced ? (['password'] as const) : []),
   ];
 }
@@ -73,7 +98,6 @@ function takesReadingAway(tenant: TenantRecord, name: string, change: UserChange
     change.passwordHash !== password &&
     (password !== undefined || !isOwn);
   if (change === null || replacesPassword) return hasOthers || held.length > 0;
-  if (change.keepsRoles) return false;
   return change.permissions !== undefined && (hasOthers || losesReading(held, grantsFor(change.permissions)));
 }
 
@@ -99,10 +123,6 @@ export function withAccessRequested(
   const isSwitched = named.auth || after.spec.auth !== before.spec.auth;
   return isSwitched ? withState(next, { authRequest: users?.sequence }) : next;
 }
-
-/** These users of the spec were added because of their certificates, and must not replace those that others have made. */
-export const withOffered = (tenant: TenantRecord, names: readonly string[]): TenantRecord =>
-  withState(tenant, { offered: remembering(tenant.users?.offered, names) });
 
 export function withWaiting(tenant: TenantRecord, operationId: string, now: Date): TenantRecord {
   const { waiting = [], sequence } = tenant.users ?? {};

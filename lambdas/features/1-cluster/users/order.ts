@@ -34,7 +34,8 @@ export function orderFor(tenant: TenantRecord): UsersOrder {
   const users = meaningOfUsers(tenant.spec.users).map((user): WantedUser => {
     const passwordHash = passwordOf(tenant, user.name);
     const state = stateOf(user.name);
-    const writes = new Set<UserPart>(requests.find(({ name }) => name === user.name)?.writes);
+    const request = requests.find(({ name }) => name === user.name);
+    const writes = new Set<UserPart>(request?.writes);
     if (mode === 'first' && state !== 'offered') {
       writes.add('permissions');
       // If the nanny did not report the users, root may have set a password that the record lacks.
@@ -45,6 +46,7 @@ export function orderFor(tenant: TenantRecord): UsersOrder {
       state: state === 'offered' ? state : state === 'managed' ? 'applied' : 'new',
       ...(writes.has('password') && passwordHash !== undefined && { passwordHash }),
       writes: [...writes],
+      ...(request?.adds && { adds: request.adds }),
     };
   });
   if (mode === 'check') return { mode, users };

@@ -10,7 +10,7 @@ import { permissionsOf, requestsOf } from './state.ts';
 export type UserState =
   /** Nothing is known of the name. */
   | 'unknown'
-  /** A certificate has asked for the user, unless etcd has one of this name. */
+  /** It is to be created, unless etcd has a user of this name. */
   | 'offered'
   /** A request for its permissions or password has not reached etcd. */
   | 'requested'
@@ -24,8 +24,8 @@ export type UserState =
   | 'removed';
 
 export type UserEvent =
-  /** An owner issues a certificate for the name. */
-  | 'certificate'
+  /** A certificate, or a request that states no permissions, asks for the user unless there is one. */
+  | 'offer'
   /** A request or a declaration gives it permissions or a password. */
   | 'set'
   /** A request or a declaration removes it. */
@@ -40,7 +40,7 @@ export type UserEvent =
 /** An event that a row omits leaves the state as it is. */
 const transitions: Readonly<Record<UserState, Partial<Record<UserEvent, UserState>>>> = {
   unknown: {
-    certificate: 'offered',
+    offer: 'offered',
     set: 'requested',
     remove: 'leaving',
     found: 'managed',
@@ -54,7 +54,7 @@ const transitions: Readonly<Record<UserState, Partial<Record<UserEvent, UserStat
     missing: 'removed',
   },
   requested: { remove: 'leaving', found: 'managed', foundAlone: 'managed', missing: 'removed' },
-  managed: { set: 'requested', remove: 'leaving', missing: 'removed' },
+  managed: { offer: 'requested', set: 'requested', remove: 'leaving', missing: 'removed' },
   foreign: { set: 'requested', remove: 'leaving', found: 'managed' },
   leaving: { set: 'requested', found: 'managed', foundAlone: 'foreign', missing: 'removed' },
   removed: { set: 'requested', remove: 'leaving', found: 'managed', foundAlone: 'foreign' },

@@ -13,7 +13,7 @@ import { ApiError } from '../../../api-kit/problem.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { wantedSpec } from '../../../features/1-cluster/operations/deferred.ts';
 import { ended } from '../../../features/1-cluster/operations/ended.ts';
-import { withAccessRequested, withOffered, withUsers } from '../../../features/1-cluster/users/changes.ts';
+import { withAccessRequested, withUsers } from '../../../features/1-cluster/users/changes.ts';
 import {
   adoptedUsers,
   declaredUsers,
@@ -26,7 +26,8 @@ import {
   withOperationWaiting,
 } from '../../../features/1-cluster/users/routes/changeable.ts';
 import { restrictsAny } from '../../../features/1-cluster/users/routes/new-user.ts';
-import { isRemoved, passwordOf, permissionsOf } from '../../../features/1-cluster/users/state.ts';
+import { isRemoved, passwordOf } from '../../../features/1-cluster/users/state.ts';
+import { stateOf } from '../../../features/1-cluster/users/states.ts';
 import { readNewerDescriptor } from '../../../features/2-records/backup/steps/newer-descriptor.ts';
 import { lostUntil } from '../../../features/2-records/certificates/routes/list-credentials.ts';
 import { clientsOf } from '../../../features/2-records/certificates/sweep.ts';
@@ -127,7 +128,7 @@ function withHolders(
   if (activityOf(tenant).name === 'hibernated' && users?.applied === undefined)
     throw refusal(`its etcd may have users of its own. Wake it first: nanny wake ${tenantId} --wait`);
 
-  const missing = certificates.filter(({ user }) => !permissionsOf(tenant, user) && !isRemoved(tenant, user));
+  const missing = certificates.filter(({ user }) => stateOf(tenant, user) === 'unknown');
   const withLogin = namesOf(
     certificates.filter(
       ({ user, commonName }) => commonName === false && !passwordOf(tenant, user) && !isRemoved(tenant, user),
@@ -148,7 +149,7 @@ function withHolders(
 
   const scrapesOnly = (name: string) => missing.every(({ user, noKeys }) => user !== name || noKeys);
   const added = Object.fromEntries(
-    names.map((name) => [name, { permissions: scrapesOnly(name) ? {} : allKeys }]),
+    names.map((name) => [name, { permissions: scrapesOnly(name) ? {} : allKeys, isOffer: true }]),
   );
   const unknown = [
     ...(spec.clientCas.length > 0 ? ['certificates from your own client CAs'] : []),
@@ -162,7 +163,7 @@ function withHolders(
     ...(unknown.length > 0 ? [`no users are created for ${unknown.join(', and ')}`] : []),
     ...(administrators.length > 0 ? [rootHoldersText(administrators)] : []),
   ];
-  return { tenant: names.length > 0 ? withOffered(withUsers(tenant, added), names) : tenant, notes };
+  return { tenant: names.length > 0 ? withUsers(tenant, added) : tenant, notes };
 }
 
 /** Stores the operation of a change that starts no work on the members. It stays open while it waits for etcd. */

@@ -34,9 +34,12 @@ export const wishWith = <Spec extends z.ZodType>(spec: Spec) =>
     labelChanges: patchBodySchema.shape.labelChanges.describe('With `change`.'),
     // A password's hash would let a viewer test guesses.
     users: z
-      .record(managedUserSchema, permissionsChangeSchema.nullable())
+      .record(
+        managedUserSchema,
+        permissionsChangeSchema.extend({ newPassword: z.literal(true).optional() }).nullable(),
+      )
       .optional()
-      .describe('With `users`.'),
+      .describe('With `users`. `newPassword` stands for a `passwordHash`.'),
     keepHigher: z
       .boolean()
       .optional()
@@ -124,13 +127,24 @@ async function planNow(context: DryRunContext, tenantId: string, wish: Wish): Pr
   return { plan, before, after: steps.at(-1)?.next };
 }
 
+/** No password has this hash, so it always counts as a new one. */
+const anyHash = `$2a$10$${'.'.repeat(53)}`;
+
+function withPasswords({ users, ...body }: Omit<Wish, 'action'>) {
+  const changes = Object.entries(users ?? {}).map(([name, wanted]) => {
+    const { newPassword, ...change } = wanted ?? {};
+    return [name, wanted && { ...change, ...(newPassword && { passwordHash: anyHash }) }];
+  });
+  return { ...body, ...(users && { users: Object.fromEntries(changes) }) };
+}
+
 /** The bodies have every part of the wish, so that the route refuses one that it does not take. */
 function requestsFor(
   tenant: TenantRecord | undefined,
   { action, keepHigher, keepUsers, ...body }: Wish,
   versions: VersionCatalog,
 ) {
-  if (action === 'users') return { route: changeUsers, bodies: [body], kept: [] };
+  if (action === 'users') return { route: changeUsers, bodies: [withPasswords(body)], kept: [] };
   if (action === 'create' || tenant === undefined)
     return { route: action === 'change' ? patchTenant : putTenant, bodies: [body], kept: [] };
   const { specs, kept } =

@@ -63,6 +63,20 @@ describe('what root does in etcd', () => {
     expect((await spec()).users).toEqual({ app: { write: ['/a/'] }, other: {}, third: { read: ['/c/'] } });
   });
 
+  test('an added prefix brings back neither a revoked one nor a deleted user', async () => {
+    const users = { app: { write: ['/a/', '/b/'] }, gone: { write: [''] } };
+    const { world, etcd, setUsers, spec } = await tenantWith({ users });
+    await etcd.call('roleRevokePermission', { name: 'etcd-nanny:app', ...range('/b/', '/b0') });
+    await setUsers({ app: { keep: true, read: ['/c/'] } });
+    await etcd.call('userDelete', { name: 'gone' });
+    const { operation } = (await setUsers({ gone: { keep: true, read: ['/c/'] } })).body;
+    expect((await world.send('GET', `${path}/operations/${operation.operationId}`)).body.state).toBe(
+      'failed',
+    );
+    expect([etcd.permissionsOf('app'), etcd.users.has('gone')]).toEqual([['write /a/', 'read /c/'], false]);
+    expect((await spec()).users).toEqual({ app: { write: ['/a/'], read: ['/c/'] } });
+  });
+
   test('a replaced password survives a change of the permissions', async () => {
     const { etcd, setUsers, listed } = await tenantWith();
     await setUsers({ app: { write: ['/a/'], passwordHash } });

@@ -34,6 +34,15 @@ describe('the members are restarted, as the effects say,', () => {
   });
 });
 
+test('a plan knows that a new password interrupts clients', async () => {
+  const { world, setUsers } = await tenantWith();
+  await setUsers({ app: { write: ['/app/'], passwordHash } });
+  const wish = { action: 'users', users: { app: { keep: true, newPassword: true } } };
+  expect((await world.send('POST', `${path}/plan`, wish)).body.effects).toMatchObject([
+    { code: 'interrupts-clients' },
+  ]);
+});
+
 test('a role that root has just granted is taken away with its watches', async () => {
   const { world, etcd, setUsers } = await tenantWith({ users: { app: { write: ['/app/'] } } });
   await etcd.call('userGrantRole', { user: 'app', role: 'root' });

@@ -18,7 +18,7 @@ import { ApiError } from '../../../../api-kit/problem.ts';
 import { changeTenant, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { withOffered, withUsers } from '../changes.ts';
+import { withUsers } from '../changes.ts';
 import { hasReachedEtcd, isApplied, isForeign, isRemoved, passwordOf, permissionsOf } from '../state.ts';
 import { requireApplicable } from './changeable.ts';
 import { hasAllKeys, hasNoKeys, howToState, requireDefaultAllowed } from './new-user.ts';
@@ -65,8 +65,10 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
   if (held === undefined) {
     if (permissions === undefined) requireDefaultAllowed(tenant, user);
     refuseProblems(permissionProblems('permissions', permissions ?? {}));
-    const added = withUsers(tenant, { [user]: { permissions: permissions ?? allKeys, passwordHash } });
-    return requireApplicable(withOffered(added, [user]));
+    const added = withUsers(tenant, {
+      [user]: { permissions: permissions ?? allKeys, passwordHash, isOffer: true },
+    });
+    return requireApplicable(added);
   }
   const set = `nanny user set ${tenantId} ${user}`;
   if (permissions && !isSameValue(meaningOfPermissions(permissions), meaningOfPermissions(held)))
@@ -81,7 +83,7 @@ export function withUserOf(tenant: TenantRecord, request: UserRequest): TenantRe
       'conflict',
       `User "${user}" has another password. Give that one with --password-file, or replace it: ${set} --password-file <file>`,
     );
-  return requireApplicable(withUsers(tenant, { [user]: { passwordHash } }));
+  return requireApplicable(withUsers(tenant, { [user]: { passwordHash, isOffer: true } }));
 }
 
 /** Whether the stated permissions hold only if the request creates or checks the user. */

@@ -3,15 +3,10 @@
 import * as z from 'zod';
 import { refuseProblems } from '../../../../../contracts/api/requests/issues.ts';
 import { permissionProblems } from '../../../../../contracts/api/requests/new-values.ts';
-import {
-  allKeys,
-  type Permissions,
-  passwordHashSchema,
-  permissionsSchema,
-} from '../../../../../contracts/spec/users.ts';
+import { allKeys, passwordHashSchema, permissionsSchema } from '../../../../../contracts/spec/users.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { type UserChange, withOffered, withUsers } from '../changes.ts';
+import { type UserChange, withUsers } from '../changes.ts';
 import { isForeign, isRemoved, permissionsOf } from '../state.ts';
 import { requireDefaultAllowed } from './new-user.ts';
 
@@ -51,8 +46,7 @@ export function withRequestedUsers(
     name,
     change === null ? removalOf(tenant, name) : changeOf(tenant, name, change),
   ]);
-  // Root may just have made a user of this name, which must not get all keys.
-  return withOffered(withUsers(tenant, Object.fromEntries(changes)), defaulted);
+  return withUsers(tenant, Object.fromEntries(changes));
 }
 
 const exists = (tenant: TenantRecord, name: string): boolean =>
@@ -73,15 +67,8 @@ function removalOf(tenant: TenantRecord, name: string): null {
 function changeOf(tenant: TenantRecord, name: string, requested: Requested): UserChange {
   const { keep, passwordHash, ...stated } = requested;
   if (statesNone(requested))
-    return exists(tenant, name) ? { passwordHash } : { permissions: allKeys, passwordHash };
-  const held = (keep && permissionsOf(tenant, name)) || {};
-  return { permissions: sumOf(held, stated), keepsRoles: keep, passwordHash };
-}
-
-function sumOf(one: Permissions, other: Permissions): Permissions {
-  const both = (access: keyof Permissions) => [
-    ...new Set([...(one[access] ?? []), ...(other[access] ?? [])]),
-  ];
-  const [read, write] = [both('read'), both('write')];
-  return { ...(write.length > 0 && { write }), ...(read.length > 0 && { read }) };
+    return exists(tenant, name) ? { passwordHash } : { permissions: allKeys, passwordHash, isOffer: true };
+  const [read, write] = [[...new Set(stated.read)], [...new Set(stated.write)]];
+  const permissions = { ...(write.length > 0 && { write }), ...(read.length > 0 && { read }) };
+  return keep ? { adds: permissions, passwordHash } : { permissions, passwordHash };
 }
