@@ -66,7 +66,7 @@ test('nanny user sets, lists and removes users', async () => {
     'Tenant "acme": user app added (reads and writes "/app/"; reads "/shared/").',
   );
   expect((await run('user list acme')).out).toMatch(
-    /^app +no +reads and writes "\/app\/"; reads "\/shared\/"$/m,
+    /^app +request +no +reads and writes "\/app\/"; reads "\/shared\/"$/m,
   );
   expect((await run('user set acme app')).err).toContain('Specify what to change');
   expect((await run('user remove acme ap')).err).toContain('has no user "ap"');
