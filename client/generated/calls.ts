@@ -2,7 +2,7 @@
 
 export interface Calls {
   putTenant: {
-    input: { tenantId: string; query?: { ifPlan?: string; ifAbsent?: 'true' | 'false'; keepUsers?: 'true' | 'false'; ifId?: string }; body?: OrText<Schemas['CreateRequest']> };
+    input: { tenantId: string; query?: { ifPlan?: string; ifAbsent?: 'true' | 'false'; ifId?: string }; body?: OrText<Schemas['CreateRequest']> };
     output: Schemas['ChangedTenant'];
   };
   getTenant: {

@@ -13,7 +13,7 @@ export interface Shape {
 }
 
 export const shapes: Readonly<Record<keyof Calls, Shape>> = {
-  putTenant: {"method":"PUT","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifAbsent","keepUsers","ifId"],"body":["spec","fast","snapshot","migrateFrom"]},
+  putTenant: {"method":"PUT","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifAbsent","ifId"],"body":["spec","fast","snapshot","migrateFrom"]},
   getTenant: {"method":"GET","path":"/v1/tenants/{tenantId}","query":["ifId"]},
   patchTenant: {"method":"PATCH","path":"/v1/tenants/{tenantId}","query":["ifPlan","ifId"],"body":["spec","fast","labelChanges"]},
   deleteTenant: {"method":"DELETE","path":"/v1/tenants/{tenantId}","query":["finalBackup","ifId"]},

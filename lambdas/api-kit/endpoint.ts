@@ -56,10 +56,7 @@ export interface Endpoint<P = unknown, Q = unknown, B = unknown> {
   readonly issuesSecretOnce?: true;
   /** For a route that would refuse a retry: the response if an earlier attempt has started the work (earlier-attempt.ts). */
   resume?(input: { params: P; query: Q; body: B }, context: Context): Promise<Answer | undefined>;
-  handle(
-    input: { params: P; query: Q; body: B; ifId?: string | undefined },
-    context: Context,
-  ): Promise<Answer>;
+  handle(input: { params: P; query: Q; body: B }, context: Context): Promise<Answer>;
 }
 
 type WithTenant = `${string}{tenantId}${string}`;

@@ -48,11 +48,11 @@ async function createOrChange(
   } catch (error) {
     if (options.ifAbsent || !(error instanceof CliError) || error.code !== 'already-exists') throw error;
   }
-  // No option lists users, so this command does not declare that there are none.
   const put = (query: { ifPlan?: string }, sent = body) =>
-    api.call('putTenant', { tenantId, query: { ...query, keepUsers: 'true' }, body: sent });
+    api.call('putTenant', { tenantId, query, body: sent });
   if (Object.values(body.spec).every((value) => value === undefined))
     return { changed: await put({}), isChange: false };
+  // No option lists users, so this command does not declare that there are none.
   const wish = { action: 'declare', spec: body.spec, keepUsers: true } as const;
   const plan = await planOf(api, tenantId, wish);
   if (plan && hasLaterWork(plan)) {

@@ -13,9 +13,6 @@ const transientCodes = ['recovering', 'conflict', 'members-unhealthy'];
 /** The name may have been reused between the read and this call. */
 const sameTenant = ({ id }: Progress) => ({ ifId: id });
 
-/** The query for a part of the template's spec. */
-const partOf = (progress: Progress) => ({ ...sameTenant(progress), keepUsers: 'true' as const });
-
 /** Sends the next request of the API's plan, which is refused as a whole if a later request would be. */
 export async function put(
   { wanted: { tenantId, spec, keepUsers } }: Ask,
@@ -32,7 +29,7 @@ export async function put(
     // If nothing differs, the answer to the whole spec names the operation that still works on it.
     const next = { spec: requests[0]?.spec ?? spec };
     const { status, body } = await api.exchange(
-      requestFor('putTenant', { tenantId, query: partOf(progress), body: next }),
+      requestFor('putTenant', { tenantId, query: sameTenant(progress), body: next }),
     );
     for (const { code, message } of body.effects) log.info(message, { tenantId, effect: code });
     const effects = [
@@ -69,6 +66,6 @@ export async function unprotect(ask: Ask, before: Progress, api: ApiClient): Pro
   const tenantId = ask.kind === 'delete' ? ask.physicalId : ask.wanted.tenantId;
   const { answer: _, ...progress } = before;
   const body = { spec: { deletionProtection: false } };
-  await api.call('putTenant', { tenantId, query: partOf(progress), body });
+  await api.call('putTenant', { tenantId, query: sameTenant(progress), body });
   return progress;
 }

@@ -54,7 +54,7 @@ func TestTransientFailuresAreRetriedWithOneIdempotencyKey(t *testing.T) {
 	}
 	first := <-requests
 	key := first.Header.Get("Idempotency-Key")
-	if key == "" || first.Header.Get("Authorization") != "Bearer secret" || first.RequestURI != "/v1/tenants/acme?ifId=ID&keepUsers=true" {
+	if key == "" || first.Header.Get("Authorization") != "Bearer secret" || first.RequestURI != "/v1/tenants/acme?ifId=ID" {
 		t.Errorf("sent %s with %v", first.RequestURI, first.Header)
 	}
 	for len(requests) > 0 {

@@ -143,9 +143,9 @@ func (c *Client) Plan(ctx context.Context, ref Ref, wish Wish) (plan Plan, err e
 
 // Send changes the fields of the request. It fails with the code plan-changed if the request's plan no longer holds.
 func (c *Client) Send(ctx context.Context, ref Ref, request Request, isExact bool) (change Change, err error) {
-	method, query := http.MethodPut, url.Values{"keepUsers": {"true"}}
+	method, query := http.MethodPut, url.Values{}
 	if isExact {
-		method, query = http.MethodPatch, url.Values{}
+		method = http.MethodPatch
 	}
 	if request.IfPlan != "" {
 		query.Set("ifPlan", request.IfPlan)

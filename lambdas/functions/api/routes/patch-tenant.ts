@@ -26,7 +26,6 @@ export const patchTenant = endpoint({
     'All other fields change immediately; if only such fields change, the response has an `update` operation, which is complete unless etcd has yet to apply `auth` or `users`. ' +
     'Only one operation runs at a time: while another is in progress, the response is 409 and names it. A running scale or resize ' +
     'accepts further changes of the same kind. A running repair does not block the request, but finishes first. ' +
-    '`spec.users` replaces the declared users and keeps the others. `auth: on` is applied to etcd even if the spec has it. ' +
     'Sending the current `version` replaces members that run an older image. ' +
     '`spec.labels` replaces all labels; `labelChanges` sets individual labels, or removes those whose value is null. ' +
     '`maintenanceWindow: null` removes the window. Members are replaced slowly enough for clients to discover the new ones ' +
@@ -41,7 +40,7 @@ export const patchTenant = endpoint({
   async handle({ params, query, body }, context) {
     const tenant = await requireTenant(context.deps, params.tenantId);
     requireTeamLabels(teamOf(context.deps.teams, params.tenantId), body.labelChanges, tenant.spec.labels);
-    return applySpec(tenant, body, context, { how: 'change', ifPlan: query.ifPlan });
+    return applySpec(tenant, body, context, 'change', query.ifPlan);
   },
 });
 

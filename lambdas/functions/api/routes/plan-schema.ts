@@ -48,7 +48,7 @@ export const planSchema = z.strictObject({
   requests: z
     .array(z.strictObject({ spec: z.record(z.string(), z.unknown()), ifPlan: z.string() }))
     .describe(
-      'What to send, each after the operation of the previous one has ended. Send `labelChanges` or `users` with the first. With `putTenant`, add `keepUsers=true`.',
+      'What to send, each after the operation of the previous one has ended. Send `labelChanges` or `users` with the first.',
     ),
 });
 

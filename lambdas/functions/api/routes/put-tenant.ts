@@ -41,8 +41,6 @@ import { applySpec } from './spec-change.ts';
  */
 const firstCheckMs = 5_000;
 
-const flag = z.enum(['true', 'false']);
-
 export const putTenant = endpoint({
   method: 'put',
   path: '/v1/tenants/{tenantId}',
@@ -53,13 +51,12 @@ export const putTenant = endpoint({
   description:
     'Creating a tenant returns 202 with its `create` operation. Repeating the request returns 200 with the ' +
     'operation that still works towards this spec, or else with one that has succeeded. Omitted fields take their defaults for a new tenant and stay unchanged for an existing tenant. ' +
-    'The exception is `users`: without it, the declared users are removed, unless `keepUsers=true`. ' +
     'Changing fields of an existing tenant has the same effect as PATCH, except that the values in its `adjustments` ' +
     'are kept. With `snapshot`, a new tenant starts ' +
     'with the data of another etcd cluster. With `migrateFrom`, its members wait for a copy of a running one. ' +
     'With `ifAbsent=true`, an existing tenant is not changed, and the answer is ' +
     '409 `already-exists`.',
-  query: ifPlanQuery.extend({ ifAbsent: flag.optional(), keepUsers: flag.optional() }),
+  query: ifPlanQuery.extend({ ifAbsent: z.enum(['true', 'false']).optional() }),
   body: { schema: putBodySchema, optional: true, read: readPutBody },
   answers: {
     200: {
@@ -70,7 +67,7 @@ export const putTenant = endpoint({
   },
   refusals: [403, 409, 413, 415, 422],
   resume: ({ params }, context) => resumeOperation(context, params.tenantId),
-  async handle({ params: { tenantId }, query, body, ifId }, context) {
+  async handle({ params: { tenantId }, query, body }, context) {
     const known = await context.deps.store.get(tenantId);
     const created = known ? undefined : await createTenant(tenantId, { ...body, ...query }, context);
     if (created) return created;
@@ -85,11 +82,9 @@ export const putTenant = endpoint({
     }
     refuseOtherSnapshot(existing, body.snapshot);
     refuseOtherSource(existing, body.migrateFrom);
-    // The Terraform provider and the construct of release 0.8 send parts of a declaration, with an ID and without a plan.
-    const isPart = query.keepUsers === 'true' || (ifId !== undefined && query.ifPlan === undefined);
     // Only the fields that were sent are compared. With defaults applied, a repeated request would change its meaning
     // whenever a default changed.
-    return applySpec(existing, body, context, { how: 'declaration', ifPlan: query.ifPlan, isWhole: !isPart });
+    return applySpec(existing, body, context, 'declaration', query.ifPlan);
   },
 });
 

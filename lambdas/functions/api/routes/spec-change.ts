@@ -50,19 +50,11 @@ import {
   requireCurrentRecord,
   withAccessChange,
   withAllUsers,
-  withOmittedUsers,
 } from './access-change.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';
 import { backupsFor, outcomeOf, requirePlanned } from './plan-outcome.ts';
 import type { Effect } from './plan-schema.ts';
 import { operationForSameSpec, pendingFor, type SpecRequest } from './same-spec.ts';
-
-interface SpecOptions {
-  readonly how: SpecRequest;
-  readonly ifPlan: string | undefined;
-  /** The request is a whole declaration, so without `users` it removes the declared users. */
-  readonly isWhole?: boolean;
-}
 
 /**
  * Changes an existing tenant's spec as requested, or throws the reason why it cannot. Fields that affect members start
@@ -72,14 +64,12 @@ export async function applySpec(
   tenant: TenantRecord,
   request: PatchBody,
   context: Context,
-  { how, ifPlan, isWhole }: SpecOptions,
+  how: SpecRequest,
+  ifPlan: string | undefined,
 ): Promise<Answer> {
   const { deps } = context;
   const backups = await backupsFor(deps, tenant, request.input);
-  const inputFor = (input: SpecInput, current: TenantRecord) =>
-    isWhole ? withOmittedUsers(input, current) : input;
-  if (fieldsToSet(inputFor(request.input, tenant), tenant, how).some(givesAccess))
-    await requireCurrentRecord(deps, tenant);
+  if (fieldsToSet(request.input, tenant, how).some(givesAccess)) await requireCurrentRecord(deps, tenant);
   const holders = await holdersFor(deps, tenant, request.input);
   let text = '';
   let effects: readonly Effect[] = [];
@@ -87,9 +77,9 @@ export async function applySpec(
   const { tenant: saved, changed } = await changeTenant(deps, tenant.tenantId, (newest) => {
     requireAccepted(newest, 'update');
     const body = withKeptValues(withLabelChanges(request, newest.spec.labels), newest, how);
-    const input = inputFor(body.input, newest);
+    const { input } = body;
     const names = fieldsToSet(input, newest, how);
-    const wanted = { ...body, resolved: withAllUsers(inputFor(body.resolved, newest), newest) };
+    const wanted = { ...body, resolved: withAllUsers(body.resolved, newest) };
     const change =
       names.length === 0
         ? withSameSpec(context, newest, { ...wanted, input: ownFields(request, newest, how) }, operation, how)

@@ -29,8 +29,6 @@ async function tenantWith(spec = {}) {
 describe('a declaration', () => {
   test.each([
     ['PUT', { users: {} }],
-    ['PUT', { members: 3 }],
-    ['PUT', {}],
     ['PATCH', { users: {} }],
   ])('by %s of %j removes only the declared users', async (method, spec) => {
     const { etcd, send, issue, setUsers, users } = await tenantWith({ users: { contractor: all } });
@@ -45,7 +43,7 @@ describe('a declaration', () => {
 
   test.each([
     ['PATCH', () => ''],
-    ['PUT', () => '?keepUsers=true'],
+    ['PUT', () => ''],
     ['PUT', (id: string) => `?ifId=${id}`],
   ])('is not changed by a %s of other fields (%#)', async (method, query) => {
     const { world, send, users } = await tenantWith({ users: { app } });
@@ -64,7 +62,8 @@ describe('a declaration', () => {
     const { body } = await send('PUT', `?ifPlan=${requests[0].ifPlan}`, { spec });
     expect([body.tenant.declaredUsers, etcd.revision]).toEqual([['app'], before]);
     expect((await plan({ action: 'declare', spec })).action).toBe('none');
-    await send('PUT', '', { spec: {} });
+    const [request] = (await plan({ action: 'declare', spec: {} })).requests;
+    await send('PUT', '', { spec: request.spec });
     expect(await users()).toEqual({ billing });
   });
 
@@ -72,7 +71,7 @@ describe('a declaration', () => {
     const { send, setUsers, users } = await tenantWith({ users: { app } });
     await setUsers({ app: null });
     await setUsers({ app: billing });
-    await send('PUT', '', { spec: {} });
+    await send('PUT', '', { spec: { users: {} } });
     expect(await users()).toEqual({ app: billing });
   });
 });
