@@ -110,7 +110,9 @@ async function reportUser(
   { tenantId, spec }: Tenant,
   { user, commonName }: WantedClient,
 ): Promise<void> {
-  const found = (await api.call('getUsers', { tenantId })).users.find(({ name }) => name === user);
+  const { auth, users } = await api.call('getUsers', { tenantId });
+  if (auth === 'off') progress(offNote(tenantId));
+  const found = users.find(({ name }) => name === user);
   if (found === undefined || found.owner === 'etcd') {
     const password = commonName ? '' : ' and its password, which --password-file must give';
     return progress(`User "${user}" was made in etcd itself, and keeps its permissions${password}.`);

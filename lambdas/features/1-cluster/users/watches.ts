@@ -15,6 +15,7 @@ import { remembering, withState } from './store.ts';
 const restrictsSomebody = ({ spec, users }: TenantRecord): boolean =>
   spec.clientCas.length > 0 ||
   users?.removed !== undefined ||
+  users?.foreign !== undefined ||
   Object.values(spec.users).some((permissions) => losesReading(grantsFor(allKeys), grantsFor(permissions)));
 
 /** Whether a request that turns `before` into `after` is followed by restarts. */

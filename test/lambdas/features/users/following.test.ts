@@ -37,6 +37,13 @@ async function published(stored, etcd: FakeAuthStore) {
 }
 
 describe('what root does in etcd', () => {
+  test('a certificate that has created its user is issued, also if root has just turned authentication off', async () => {
+    const { etcd, issue, listed } = await tenantWith();
+    await etcd.call('authDisable');
+    expect((await issue('app', { permissions: { read: ['/a'] } })).status).toBeLessThan(300);
+    expect(await listed()).toMatchObject({ auth: 'off', users: [{ name: 'app', read: ['/a'] }] });
+  });
+
   test('a deleted user leaves the spec, and a later change does not bring it back', async () => {
     const { etcd, setUsers, spec } = await tenantWith({ users: { app: { write: [''] } } });
     await etcd.call('userDelete', { name: 'app' });

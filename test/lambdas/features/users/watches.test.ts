@@ -51,6 +51,14 @@ test('a role that root has just granted is taken away with its watches', async (
   expect((await world.send('GET', path)).body.spec.users).toEqual({ app: { write: ['/app/'] } });
 });
 
+test('the plan of turning authentication on knows that it restricts a user that was made in etcd', async () => {
+  const { world, etcd, setSpec } = await tenantWith({ auth: 'off' });
+  await etcd.call('userAdd', { name: 'guest' });
+  await world.syncUsersOf('acme');
+  const { effects } = (await setSpec({ auth: 'on' })).body;
+  expect(effects.map(({ code }) => code)).toContain('interrupts-clients');
+});
+
 describe('a removal', () => {
   async function scene(members = 3) {
     const world = await created({}, { members, auth: 'on', users: { app: { write: ['/app/'] } } });

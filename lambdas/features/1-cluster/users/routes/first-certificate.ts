@@ -150,6 +150,8 @@ export async function awaitUserOf({ deps }: Context, tenantId: string, request: 
     await deps.clock.sleep(pollMs);
     tenant = await requireTenant(deps, tenantId);
   }
+  // The sweep may have found that root has turned authentication off. A refusal would hide that the user was created.
+  if (tenant.spec.auth === 'off' && permissionsOf(tenant, user)) return;
   // The user may have turned out to be somebody else's, and then lacks the requested permissions.
   withUserOf(tenant, request);
 }
