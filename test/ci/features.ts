@@ -38,7 +38,7 @@ export const mainJobs: Readonly<Record<string, readonly string[]>> = {
   teams: ['teams'],
   triage: ['remediate'],
   usage: ['teams'],
-  users: ['users'],
+  users: ['users', 'exhaustive-access', 'access-model'],
   versions: ['downgrade'],
   worker: ['backup-drill'],
   zones: ['zone-outage'],

@@ -33,6 +33,7 @@ export interface Suite {
 }
 
 const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
+  'access-model': { features: ['users', 'handover', 'restore'], alone: true },
   alarms: { features: ['monitoring', 'health', 'status'], alone: true },
   'alarms-cells': { features: ['monitoring'] },
   'alarms-fleet': { features: ['monitoring', 'fleet', 'repair', 'zones'], olderEtcd: true },

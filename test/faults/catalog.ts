@@ -13,6 +13,13 @@ export interface Fault {
   readonly after?: string;
 }
 
+/** For a fault that the model of access has to catch. */
+const breaksPromise = (promise: number) => ({
+  suite: 'test/access/access.test.ts',
+  caughtBy: 'hundreds of sequences keep the four promises',
+  error: new RegExp(`Promise ${promise} `),
+});
+
 export const faults: Readonly<Record<string, Fault>> = {
   'upgrade-replaces-no-member': {
     file: 'lambdas/features/3-maintenance/membership/plan/outdated.ts',
@@ -127,6 +134,26 @@ export const faults: Readonly<Record<string, Fault>> = {
     suite: 'test/lambdas/features/creation/create-crash.test.ts',
     caughtBy: 'at any of its calls leaves the same healthy cluster',
     error: /expected \[ …\(\d+\) \] to deeply equal \[\]/,
+  },
+  'list-of-users-hides-an-administrator': {
+    file: 'lambdas/features/1-cluster/users/found.ts',
+    change: ['role !== ownRoleOf(name))', 'role !== ownRoleOf(name) && role !== rootUser)'],
+    ...breaksPromise(1),
+  },
+  'new-cluster-undoes-what-root-did': {
+    file: 'lambdas/features/1-cluster/users/order.ts',
+    change: ["incarnation.number) return 'check';", "incarnation.number) return 'first';"],
+    ...breaksPromise(2),
+  },
+  'declaration-removes-the-users-of-others': {
+    file: 'lambdas/features/1-cluster/users/declared.ts',
+    change: ['([name]) => !declared.includes(name)', '() => false'],
+    ...breaksPromise(3),
+  },
+  'loss-is-reported-before-watches-end': {
+    file: 'lambdas/features/1-cluster/users/sweep.ts',
+    change: [" && !(entry.outcome === 'closing' && isClosing)", ''],
+    ...breaksPromise(4),
   },
 };
 

@@ -1,4 +1,5 @@
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { FakeAuthStore } from '../fake-auth-store.ts';
 
 /** What a copy of a database has besides its writes. */
 export interface Inherited {
@@ -7,6 +8,8 @@ export interface Inherited {
   readonly alarms?: Readonly<NannyStatus['alarms']> | undefined;
   /** Names the set of IDs that its leases have. It changes when they are reissued. @default the IDs that clients were granted */
   readonly leaseIds?: string | undefined;
+  /** @default none, as if the data were older than all users */
+  readonly users?: FakeAuthStore | undefined;
 }
 
 export interface Listed {

@@ -3,7 +3,8 @@ import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { UsersAnswer, UsersOrder } from '../../../contracts/wire/users.ts';
 import { quorumOf } from '../../../lambdas/model/members.ts';
 import { applyUsers } from '../../../node-image/src/admin/users.ts';
-import { FakeAuthStore } from '../fake-auth-store.ts';
+import type { FakeAuthStore } from '../fake-auth-store.ts';
+import { copyOfUsers } from './copy-of-users.ts';
 import { type Change, type Config, Disk, type Entry, type Inherited, type Listed } from './disk.ts';
 import { namedAsCorrupt } from './hashes.ts';
 import type { Random } from './random.ts';
@@ -60,8 +61,7 @@ export class Raft {
   garbage = false;
   downgradeTo: string | undefined;
   downgradeSince = 0;
-  /** A new cluster begins without users, as if its data were older than all of them. */
-  readonly auth = new FakeAuthStore();
+  readonly auth: FakeAuthStore;
   readonly storageVersion = new StorageVersion();
   /** Members that a client has added: they are never started. */
   readonly added = new Set<string>();
@@ -91,6 +91,7 @@ export class Raft {
     this.base = options.base;
     this.baseRevision = options.baseRevision;
     this.leaseIds = options.leaseIds;
+    this.auth = copyOfUsers(options.users);
     this.#baseDamage = options.damage;
     this.alarms = options.alarms ?? [];
     this.clusterId = hexId(`cluster ${token} ${[...urls].sort().join()}`);

@@ -22,6 +22,7 @@ import type { UsersAnswer, UsersOrder } from '../../../contracts/wire/users.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/engine/ports/nanny.ts';
 import { LongWork } from '../../../node-image/src/admin/long-work.ts';
 import { isWorthMovingClients } from '../../../node-image/src/member/defragment.ts';
+import { copyOfUsers } from './copy-of-users.ts';
 import type { Disk } from './disk.ts';
 import { asComputed, hashAt, hashOfCopy } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
@@ -426,7 +427,15 @@ export class SimMembers extends SimNannies implements NannyClient {
         ? wholeLogOf(raft, disk)
         : stateOf(raft, disk);
       const storage = this.minors.storageOf(member);
-      const snapshot = { content, revision, storage, damage, alarms, leaseIds };
+      const snapshot = {
+        content,
+        revision,
+        storage,
+        damage,
+        alarms,
+        leaseIds,
+        users: copyOfUsers(raft.auth),
+      };
       object = { snapshot, doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);
       member.uploads = [...(member.uploads ?? []), key];

@@ -1,6 +1,7 @@
 import { release } from '../../../contracts/release.ts';
 import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { slowWindowsOf } from '../../../contracts/wire/probes.ts';
+import { copyOfUsers } from './copy-of-users.ts';
 import type { Disk, Entry } from './disk.ts';
 import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
@@ -47,6 +48,7 @@ export function wholeLogOf(raft: Raft, disk: Disk): Required<Omit<Snapshot, 'sto
     database,
     damage: disk.damage,
     leaseIds: raft.leaseIds,
+    users: copyOfUsers(raft.auth),
     alarms: raft.alarms,
   };
 }

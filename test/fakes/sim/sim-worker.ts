@@ -78,7 +78,9 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   if (output) {
     if (bucket.at(output.key)) complain(`S7: ${output.key} is written over`);
     const leaseIds = reissues ? order.orderId : state.leaseIds;
-    bucket.put(output.key, { revision, content, damage, leaseIds, storage: minorZero(order.etcdVersion) });
+    const storage = minorZero(order.etcdVersion);
+    const { users: newest } = users ? bucket.at(users.key)!.snapshot : begin;
+    bucket.put(output.key, { revision, content, damage, leaseIds, storage, users: newest });
   }
   const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: bucket.outputBytes } };
   const replayed = revision - begin.revision;
