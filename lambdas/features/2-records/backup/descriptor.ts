@@ -42,6 +42,8 @@ export const caKeyKey = (tenantId: string, certificate: string): string =>
  */
 export function descriptorState(tenant: TenantRecord): string {
   const { generation, incarnation, status, backups, pki, paused, deferred = [] } = tenant;
+  // The restarts that close watches wait for the descriptor, so their own progress must not outdate it.
+  const { openWatches: _watches, waiting: _waiting, ...users } = tenant.users ?? {};
   return [
     generation,
     incarnation.number,
@@ -63,7 +65,7 @@ export function descriptorState(tenant: TenantRecord): string {
     ...(disputeOf(tenant) ? ['disputed'] : []),
     ...(tenant.departure ? [tenant.departure.state] : []),
     ...(tenant.migration?.finishedAt ? ['finished'] : []),
-    ...(tenant.users ? [`users${fnv1a(inOrder(tenant.users)!)}`] : []),
+    ...(tenant.users ? [`users${fnv1a(inOrder(users)!)}`] : []),
   ].join(' ');
 }
 
