@@ -209,6 +209,8 @@ export interface Result {
   isLate?: boolean;
   /** An answer of the API had the effect `interrupts-clients`. */
   warns: boolean;
+  /** The gateway has answered for the API, so a failure says nothing about the request. */
+  isOverloaded?: boolean;
 }
 
 /** All clients share the CLI's transport, which repeats a request whose answer is lost. */
@@ -216,6 +218,7 @@ function lineFor(site: Site, request: Request, result: Result): Line {
   let losesNext = request.loses === 'api';
   const fetch: World['fetch'] = async (url, init) => {
     const response = await site.world.fetch(url, init);
+    result.isOverloaded ||= response.status > 500;
     if ((init?.method ?? 'GET') === 'GET') return response;
     const text = await response.text();
     if (response.status === 500) throw new Error(`${url} answers 500: ${text}`);
@@ -233,6 +236,7 @@ async function noting(result: Result, work: () => Promise<unknown>): Promise<Res
     await work();
   } catch (error) {
     if (!(error instanceof Refusal || error instanceof CliError)) throw error;
+    if (result.isOverloaded) throw new Error(`The API was unavailable: ${error.message}`);
     result.refusal = error.message;
   }
   return result;

@@ -105,11 +105,12 @@ export interface Watcher {
 }
 
 /** Watches every key that a client may read, with its certificate and with its login. The first watch is root's. */
-export function openWatches(etcd: Etcd, state: State, names: readonly string[]): Promise<Watcher[]> {
+export async function openWatches(etcd: Etcd, state: State, names: readonly string[]): Promise<Watcher[]> {
   const open = async (name: string, key: string, password?: string): Promise<Watcher> => ({
     watch: await etcd.watch(name, key, password),
     needs: [`${name}: read ${key}`, ...(password ? [`${name}: log in with ${password}`] : [])],
   });
+  const ofRoot = await open('root', keys[0]!);
   const clients = names.filter((name) => state.users[name] ?? state.holders.includes(name));
   const others = clients.flatMap((name) => {
     const access = accessOf(state, name);
@@ -118,7 +119,7 @@ export function openWatches(etcd: Etcd, state: State, names: readonly string[]):
     const withLogin = password && readable[0] ? [open(name, readable[0], password)] : [];
     return [...readable.map((key) => open(name, key)), ...withLogin];
   });
-  return Promise.all([open('root', keys[0]!), ...others]);
+  return Promise.all([ofRoot, ...others]);
 }
 
 /** @returns how many watches had to end @throws Error if one of them is open */

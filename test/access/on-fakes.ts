@@ -103,8 +103,9 @@ export class FakeSite implements Site {
     // etcd checks a watch only when it begins (`isWatchPermitted` in server/etcdserver/api/v3rpc/watch.go), so it lasts
     // as long as the member's process.
     watch: async () => {
-      const serving = this.#members().filter(({ disk }) => disk?.up);
-      const disk = serving[this.#watches++ % serving.length]!.disk!;
+      const serving = () => this.#members().filter(({ disk }) => disk?.up);
+      await until(this, 'a member to watch', async () => serving().length > 0);
+      const disk = serving()[this.#watches++ % serving().length]!.disk!;
       const { since } = disk;
       return { isOpen: async () => disk.up && disk.since === since };
     },

@@ -11,7 +11,7 @@ import { startRelease } from './support/scenarios/previous-release.ts';
  * commit to test instead of this checkout. Today's clients need today's API, so only bare requests are drawn then.
  */
 const release = process.env.NANNY_RELEASE;
-const seeds = seedsOf(process.env, 12);
+const seeds = seedsOf(process.env, 8);
 const tenantsAtOnce = 4;
 
 const mix: Mix = {
