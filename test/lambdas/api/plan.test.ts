@@ -27,7 +27,11 @@ describe('the effects', () => {
     [{}, { users: { ...users, app: { read: ['/app/'] } } }, ['removes-access!']],
     [{}, { users: { ...users, app: { write: ['/app/one/'] } } }, ['removes-access!', 'interrupts-clients']],
     [{}, { users: { ...users, app: { write: ['/'] } } }, ['opens-access']],
-    [{}, { users: { ...users, app: { write: ['/other/'] } } }, ['opens-access', 'removes-access!', 'interrupts-clients']],
+    [
+      {},
+      { users: { ...users, app: { write: ['/other/'] } } },
+      ['opens-access', 'removes-access!', 'interrupts-clients'],
+    ],
     [{}, { users: { ...users, constructor: { read: ['/'] } } }, ['opens-access']],
     [{}, { users: { ...users, idle: {} } }, []],
     [{}, { users: { ...users, app: { write: ['/app/', '/app/one/'] } } }, []],

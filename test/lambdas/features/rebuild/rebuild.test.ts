@@ -73,7 +73,11 @@ describe('the descriptor', () => {
 
   test("has no password of an earlier tenant of the name, which that tenant's purge would miss", async () => {
     const tenant = await record(world);
-    const earlier = { ...tenant, id: `${'0'.repeat(25)}1`, users: { passwords: { app: 'hash' }, removed: [1] } };
+    const earlier = {
+      ...tenant,
+      id: `${'0'.repeat(25)}1`,
+      users: { passwords: { app: 'hash' }, removed: [1] },
+    };
     await world.store.putTombstone(tombstoneOf(earlier, world.clock.now()));
     await updateTenant(world, tenant, (stored) => ({ ...stored, users: { ...stored.users, removed: [2] } }));
     await world.until(async () => (await descriptor())!.tenant.users !== undefined, 300);
