@@ -105,7 +105,7 @@ describe('data comes from a copied database and leaves as a snapshot', () => {
 
   /** What a plain etcd serves after `etcdutl snapshot restore`. */
   async function contentOf(file: string): Promise<string> {
-    const restored = await startOldEtcd(version, file);
+    const restored = await startOldEtcd(version, file, 'owner:secret');
     return restored.ctl(...everything).finally(() => restored.stop());
   }
 
@@ -136,6 +136,9 @@ describe('data comes from a copied database and leaves as a snapshot', () => {
 
   test('a download to a time has the writes before it and none after, for etcdutl and for an import', async () => {
     const backups = backingUp(() => cloud, 'copied');
+    // A download has authentication on too, and the plain etcd has no TLS.
+    await inTenant('copied', 'user', 'add', 'owner:secret');
+    await inTenant('copied', 'user', 'grant-role', 'owner', 'root');
     expect(await cloud.cli('user', 'set', 'copied', 'reader', '--read-prefix', 'old/')).toMatchObject({
       code: 0,
     });

@@ -17,8 +17,11 @@ export interface OldEtcd {
   stop(): Promise<void>;
 }
 
-/** @param snapshot a file that `etcdutl snapshot restore` makes its data from */
-export async function startOldEtcd(version: string, snapshot?: string): Promise<OldEtcd> {
+/**
+ * @param snapshot a file that `etcdutl snapshot restore` makes its data from
+ * @param login `user:password`, if that file has authentication on
+ */
+export async function startOldEtcd(version: string, snapshot?: string, login?: string): Promise<OldEtcd> {
   const folder = await mkdtemp(join(tmpdir(), 'old-etcd-'));
   const [url, peer] = ['http://127.78.0.9:23790', 'http://127.78.0.9:23800'];
   const programs = join(defaultCacheDir, version);
@@ -42,7 +45,8 @@ export async function startOldEtcd(version: string, snapshot?: string): Promise<
   );
   const etcdctl = join(programs, 'etcdctl');
   const ctl: OldEtcd['ctl'] = async (...args) => {
-    const { code, stdout, stderr } = await world.capture(etcdctl, args, { ETCDCTL_ENDPOINTS: url });
+    const env = { ETCDCTL_ENDPOINTS: url, ...(login && { ETCDCTL_USER: login }) };
+    const { code, stdout, stderr } = await world.capture(etcdctl, args, env);
     if (code !== 0) throw new Error(`etcdctl ${args.join(' ')} exited ${code}: ${stderr}`);
     return stdout.trim();
   };
