@@ -36,7 +36,7 @@ export const refusalKeptMs = 60 * 60_000;
 const refreshMs = 2 * 60_000;
 /** An entry gives way to another client only after this time, so that a flood of new names cannot keep changing the list. */
 const protectedMs = 5 * 60_000;
-const mostEntries = 10;
+export const mostEntries = 10;
 /** Many clients with one problem must not hide the other problems. */
 const mostPerReason = 4;
 

@@ -27,3 +27,6 @@ export function without<Tenant extends object>(tenant: Tenant, name: keyof Tenan
   const { [name]: _part, ...rest } = tenant;
   return rest as Tenant;
 }
+
+/** Texts that the record keeps in lists are cut to this length, because its item has a size limit. */
+export const keptTextLength = 300;

@@ -3,13 +3,21 @@ import type { SQSClient } from '@aws-sdk/client-sqs';
 import { describe, expect, it } from 'vitest';
 import { memberNameSchema, tenantIdSchema } from '../../contracts/spec/names.ts';
 import { userLimits } from '../../contracts/spec/users.ts';
+import { mostEntries } from '../../contracts/wire/refused-clients.ts';
 import { operationItem, tenantItem } from '../../lambdas/adapters/dynamo-items.ts';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
 import { SqsDispatcher } from '../../lambdas/adapters/sqs-dispatcher.ts';
 import { controllerNames } from '../../lambdas/model/controller-name.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
+import { keptTextLength } from '../../lambdas/model/part.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../lambdas/model/record/tenant.ts';
-import { maxRemembered, maxWaiting } from '../../lambdas/model/record/users.ts';
+import {
+  maxMarks,
+  maxOthersBytes,
+  maxRemembered,
+  maxRequestsBytes,
+  maxWaiting,
+} from '../../lambdas/model/record/users.ts';
 import { openJournal } from '../../lambdas/reconciler/journal.ts';
 import { testCell } from '../contracts/cell.ts';
 import { tenantRecord } from '../contracts/tenant-record.ts';
@@ -108,19 +116,47 @@ describe('items of the table (400 KB, less what a write adds)', () => {
       delete fields.clientCas;
       delete fields.dnsNames;
     }
+    // Texts that their writers cut, ULIDs, and the names of buckets, which have at most 63 characters (S3 User Guide).
+    const cut = (text: string) => text.slice(0, keptTextLength);
+    for (const entry of record.handover.setAside) entry.problem = cut(entry.problem);
+    for (const { found } of record.handover.listing.disks) found.problem = cut(found.problem);
+    const { replaceRequests } = record.membership;
+    for (const name in replaceRequests) replaceRequests[name] = cut(replaceRequests[name]);
+    for (const entry of record.deferred) entry.operationId = 'x'.repeat(26);
+    for (const { source } of record.handover.saved) source.madeOf.bucket = 'x'.repeat(63);
+    const refused = {
+      reason: 'x'.repeat(16),
+      user: 'x'.repeat(64 * 4 + 3),
+      address: 'x'.repeat(47),
+      serialNumber: 'x'.repeat(40),
+    };
+    record.health.refusedClients = Array(mostEntries).fill({
+      ...record.health.refusedClients[0],
+      ...refused,
+    });
     // The limits of the users are not visible in their schemas.
     const names = Array.from({ length: userLimits.count }, (_, at) => `u${at}`.padEnd(40, 'x'));
     const hashes = (length: number) => Array(length).fill(2 ** 32 - 1);
     record.spec.users = Object.fromEntries(names.map((name) => [name, {}]));
     record.users = {
+      ...record.users,
       passwords: Object.fromEntries(
         names.slice(0, userLimits.passwords).map((name) => [name, 'x'.repeat(60)]),
       ),
+      declared: hashes(userLimits.count),
       offered: hashes(userLimits.count),
       removed: hashes(maxRemembered),
       foreign: hashes(maxRemembered),
+      requests: [{ name: 'x'.repeat(maxRequestsBytes), sequence: 1, writes: [] }],
+      openWatches: { ...record.users.openWatches, users: hashes(maxRemembered) },
       waiting: Array(maxWaiting).fill(record.users.waiting[0]),
-      applied: { ...record.users.applied, logins: hashes(userLimits.count) },
+      applied: {
+        ...record.users.applied,
+        logins: hashes(userLimits.count),
+        withoutLogin: hashes(userLimits.count),
+        marks: hashes(maxMarks),
+        others: [{ name: 'x'.repeat(maxOthersBytes), roles: [], access: [] }],
+      },
     };
     const item = tenantItem(tenantRecordSchema.parse(record));
     expect(Object.keys(record.members)).toHaveLength(12);

@@ -5,6 +5,7 @@ import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
 import { seedSchema } from '../../../contracts/wire/seed.ts';
 import { keptDiskSchema } from '../disk.ts';
+import { keptTextLength } from '../part.ts';
 import { restoreSourceSchema } from './restore-source.ts';
 
 /**
@@ -212,7 +213,8 @@ export const withSaved = (handover: Handover, saved: Saved): Handover => ({
 
 export const withSetAside = (handover: Handover, entry: SetAside): Handover => ({
   ...handover,
-  setAside: [...(handover.setAside ?? []).filter(({ what }) => what !== entry.what), entry].slice(
-    -2 * mostSaved,
-  ),
+  setAside: [
+    ...(handover.setAside ?? []).filter(({ what }) => what !== entry.what),
+    { ...entry, problem: entry.problem.slice(0, keptTextLength) },
+  ].slice(-2 * mostSaved),
 });

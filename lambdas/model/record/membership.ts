@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { unlessEmpty, writerOf } from '../part.ts';
+import { keptTextLength, unlessEmpty, writerOf } from '../part.ts';
 import { type StartFailure, startFailureSchema } from './start-failure.ts';
 
 const memberTaskSchema = z.strictObject({
@@ -34,7 +34,14 @@ export const replaceRequestsOf = ({ membership }: WithMembership): ByName =>
   membership?.replaceRequests ?? {};
 
 export const withReplaceRequests = <T extends WithMembership>(tenant: T, more: ByName): T =>
-  withMembership(tenant, { replaceRequests: unlessEmpty({ ...replaceRequestsOf(tenant), ...more }) });
+  withMembership(tenant, {
+    replaceRequests: unlessEmpty({
+      ...replaceRequestsOf(tenant),
+      ...Object.fromEntries(
+        Object.entries(more).map(([name, reason]) => [name, reason.slice(0, keptTextLength)]),
+      ),
+    }),
+  });
 
 /** Removes the requests for the members that `isOver` selects, by default all of them. */
 export function withoutReplaceRequests<T extends WithMembership>(

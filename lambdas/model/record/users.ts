@@ -9,9 +9,12 @@ export const maxRemembered = 500;
 /** How many changes may wait for etcd. */
 export const maxWaiting = 30;
 
-/** The limits of `others`, in characters of JSON, and of `marks`. */
-export const maxOthersLength = 12_000;
-export const maxMarks = 1_000;
+/** The limit of `requests`, in bytes of JSON. It has space for all users of a spec. */
+export const maxRequestsBytes = 28_000;
+
+/** The limits of `others`, in bytes of JSON, and of `marks`. */
+export const maxOthersBytes = 6_000;
+export const maxMarks = 400;
 
 /** Lists hold hashes of names, because the names would make the tenant's item too large. */
 const hashesSchema = z.array(z.int());

@@ -7,6 +7,7 @@ import {
   meaningOfPermissions,
   type Permissions,
   passwordHashSchema,
+  userLimits,
   usersSchema,
 } from '../../../../contracts/spec/users.ts';
 import type { UsersAnswer } from '../../../../contracts/wire/users.ts';
@@ -148,6 +149,18 @@ function seenIn(tenant: TenantRecord, { found, deleted, foreign }: UsersAnswer):
   return seen;
 }
 
+/** The record has space for a limited number of passwords, so further ones that root has set stay unknown. */
+function withFittingPasswords(tenant: TenantRecord, seen: ReadonlyMap<string, Seen>): [string, Seen][] {
+  let space = userLimits.passwords - Object.keys(tenant.users?.passwords ?? {}).length;
+  return [...seen].map(([name, user]) => {
+    const isInUse = user.event === 'found' || permissionsOf(tenant, name) !== undefined;
+    if (!isInUse || user.passwordHash === undefined || passwordOf(tenant, name) !== undefined)
+      return [name, user];
+    space -= 1;
+    return [name, space >= 0 ? user : { ...user, passwordHash: undefined }];
+  });
+}
+
 const isSame = (a: Permissions = {}, b: Permissions = {}): boolean =>
   isSameValue(meaningOfPermissions(a), meaningOfPermissions(b));
 
@@ -160,7 +173,10 @@ function withFollowed(
 ): TenantRecord {
   const stateOf = statesIn(tenant);
   const changed = new Map<string, StoredUser>();
-  for (const [name, { event, permissions, passwordHash }] of seenIn(tenant, answer)) {
+  for (const [name, { event, permissions, passwordHash }] of withFittingPasswords(
+    tenant,
+    seenIn(tenant, answer),
+  )) {
     const before = stateOf(name);
     // Release 0.8 did not record which removals were under way.
     if (open.has(name) || (before === 'removed' && !isComplete)) continue;

@@ -50,7 +50,8 @@ export function withUsers(tenant: TenantRecord, changes: UserChanges): TenantRec
 
 function merged(earlier: UserRequest | undefined, change: UserChange | null, parts: readonly UserPart[]) {
   if (change === null) return { writes: [] };
-  const adds = change.adds ? sumOf(earlier?.adds, change.adds) : earlier?.adds;
+  const kept = change.permissions ? undefined : earlier?.adds;
+  const adds = change.adds ? sumOf(kept, change.adds) : kept;
   return { writes: [...new Set([...(earlier?.writes ?? []), ...parts])], ...(adds && { adds }) };
 }
 

@@ -16,7 +16,7 @@ import {
 } from '../../../../contracts/etcd/users.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { type Permissions, rootUser, type Users } from '../../../../contracts/spec/users.ts';
-import { maxMarks, maxOthersLength, type OtherAccess } from '../../../model/record/users.ts';
+import { maxMarks, maxOthersBytes, type OtherAccess } from '../../../model/record/users.ts';
 
 /** The grants that a spec can state. */
 export function permissionsIn(grants: readonly Grant[]): Permissions {
@@ -82,8 +82,8 @@ export function summaryOf(found: EtcdUsers, users: Users) {
   const all = othersIn(found, inSpec);
   let length = 0;
   const others = all.filter((entry) => {
-    length += JSON.stringify(entry).length;
-    return length <= maxOthersLength;
+    length += Buffer.byteLength(JSON.stringify(entry));
+    return length <= maxOthersBytes;
   });
   const withoutLogin = found.users.filter(
     ({ name, passwordHash }) => inSpec.has(name) && passwordHash === '',

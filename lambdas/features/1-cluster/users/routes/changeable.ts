@@ -6,19 +6,19 @@ import { requireAccessChangeable } from '../../../../api-kit/refusals.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';
 import type { Operation } from '../../../../model/operation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { maxWaiting } from '../../../../model/record/users.ts';
+import { maxRequestsBytes, maxWaiting } from '../../../../model/record/users.ts';
 import { withWaiting } from '../changes.ts';
-import { passwordOf, requestsOf } from '../state.ts';
 
 /** @param tenant the record with the change @throws ApiError, InvalidRequestError */
 export function requireApplicable(tenant: TenantRecord): TenantRecord {
   requireAccessChangeable(tenant);
-  // Passwords that root has set count too, but must not block a removal.
-  const setsPassword = requestsOf(tenant).some(
-    ({ name, writes }) => writes.includes('password') && passwordOf(tenant, name),
-  );
-  if (setsPassword && Object.keys(tenant.users?.passwords ?? {}).length > userLimits.passwords)
+  if (Object.keys(tenant.users?.passwords ?? {}).length > userLimits.passwords)
     throw new ApiError('conflict', `At most ${userLimits.passwords} users of a tenant can have a password.`);
+  if (Buffer.byteLength(JSON.stringify(tenant.users?.requests ?? [])) > maxRequestsBytes)
+    throw new ApiError(
+      'conflict',
+      'Too many changes of users would wait for etcd. Make them in smaller steps, while the tenant runs.',
+    );
   const { error } = usersSchema.safeParse(tenant.spec.users);
   if (error === undefined) return tenant;
   const problems = problemsOf(error, 'spec.users');

@@ -14,6 +14,7 @@ import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { type Handlers, notYet, type Outcome } from '../../../../engine/step-handler.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import type { DiskFinding, KeptDisk } from '../../../../model/disk.ts';
+import { keptTextLength } from '../../../../model/part.ts';
 import { snapshotPrefix } from '../../../../model/prefixes.ts';
 import {
   type Handover,
@@ -131,10 +132,12 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
     },
 
     async 'note-disk'({ member, finding, saved, isFormer, hasCorruptAlarm, voters }, { now }) {
+      const found =
+        finding.kind === 'useless'
+          ? { ...finding, problem: finding.problem.slice(0, keptTextLength) }
+          : finding;
       const noted = (disk: KeptDisk): KeptDisk =>
-        finding.kind === 'alone'
-          ? { ...disk, alone: true }
-          : { ...disk, found: finding, ...(isFormer && { isFormer }) };
+        found.kind === 'alone' ? { ...disk, alone: true } : { ...disk, found, ...(isFormer && { isFormer }) };
       const note = changingDisks((disk) => (disk.member === member ? noted(disk) : disk));
       // The offer states a loss that this disk may have reduced.
       const keep = changingHandover(({ offer: _outdated, ...handover }) => ({
