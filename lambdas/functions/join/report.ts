@@ -81,7 +81,8 @@ async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyS
   if ((saved && differs(before, tenant, status.memberName)) || needsReconcile(tenant, status)) {
     await enqueueReconcile(deps, tenant);
   }
-  if (needsSweep(tenant, status))
+  // The sweep reads what root has changed in etcd's users.
+  if (needsSweep(tenant, status) || hasNewerUsers(newestUsers(tenant), newestUsers(before)))
     await dispatch(deps, tenant, deps.clock.now(), { kind: 'wanted', controller: 'sweep' });
   // The responsible function may be busy with a long operation, and takes no snapshots.
   if (shippingReport(tenant, status)?.broken !== undefined || haveUsersChanged(before, tenant))
