@@ -81,7 +81,7 @@ describe('nanny apply', () => {
       '    Note: These users gain access to keys: new.',
       '    Warning: These users are removed, and their clients lose all keys: old.',
       '    Warning: These users lose access to keys: app.',
-      expect.stringContaining('    Note: To end the watches that lose access'),
+      expect.stringContaining('    Warning: To end the watches that lose access'),
     ]);
     expect(await world.run(['apply', '-f', file, '--yes'])).toMatchObject({
       code: 0,

@@ -22,9 +22,9 @@ test('every choice of versions marks those that the API calls unsafe or deprecat
 
 test('while authentication is off, the settings promise no restriction', () => {
   const { spec } = tenantDocument('acme');
-  const users = { app: { write: ['/app/'] } };
-  const tenant = tenantDocument('acme', { spec: { ...spec, auth: 'off', users } });
-  const rows = settingSections(tenant).flatMap((section) => section.rows);
+  const users = [{ name: 'app', write: ['/app/'], read: [], roles: [], otherAccess: [] }];
+  const tenant = tenantDocument('acme', { spec: { ...spec, auth: 'off' } });
+  const rows = settingSections(tenant, { users }).flatMap((section) => section.rows);
   expect(rows.find(({ name }) => name === 'User app')!.text).toMatch(/^All keys while authentication is off/);
 });
 

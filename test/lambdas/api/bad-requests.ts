@@ -309,7 +309,7 @@ export const cases: Case[] = [
     path: '/v1/tenants/acme/connection?format=xml',
     status: 400,
     problems: {
-      format: /env, json, etcdctl, kube-apiserver, patroni, apisix, curl, vault, prometheus or k3s/,
+      format: /env, json, etcdctl, kube-apiserver, patroni, apisix, curl, vault, traefik, prometheus or k3s/,
     },
   },
   // Credentials.

@@ -169,7 +169,9 @@ describe('a plan', () => {
       for (const first of plan.requests?.slice(0, -1) ?? [])
         await world.send('PATCH', `${path}?ifPlan=${first.ifPlan}`, { spec: first.spec });
       const query = `?ifPlan=${plan.requests?.at(-1)?.ifPlan ?? 'none'}`;
-      const { body } = await world.send(action === 'change' ? 'PATCH' : 'PUT', path + query, { spec });
+      // The plan of a declaration without users states that there are none.
+      const sent = { users: plan.requests?.at(-1)?.spec.users, ...spec };
+      const { body } = await world.send(action === 'change' ? 'PATCH' : 'PUT', path + query, { spec: sent });
       expect([body.code, body.problems]).toEqual([plan.code, plan.problems]);
       const changed = (plan.changes ?? []).map(({ field, to }) => [field, to ?? undefined]);
       expect(await specNow()).toEqual({ ...before, ...Object.fromEntries(changed) });
