@@ -68,8 +68,8 @@ export const usersAnswerSchema = z.strictObject({
   foreign: z.array(z.string()),
   /** Absent from release 0.8, and if it is too large for an answer. */
   found: etcdUsersSchema.optional(),
-  /** Somebody can no longer read a key that it could read before the order. */
-  hasTakenAway: z.boolean().optional(),
+  /** The auth revision after this nanny's last order that took read access away. Its own answer may have been lost. */
+  lossRevision: z.int().optional(),
 });
 
 export type UsersAnswer = z.infer<typeof usersAnswerSchema>;

@@ -10,17 +10,19 @@ export type StoredAuth = AuthState & EtcdUsers;
 export interface AuthStore extends Pick<EtcdClient, 'call'> {
   /** One state that includes every change that etcd has acknowledged. @throws EtcdError, TransientError */
   stored(): Promise<StoredAuth>;
+  /** Kept from one order to the next, for `UsersAnswer`. */
+  lossRevision?: number;
 }
 
 const tries = 100;
 const pauseMs = 20;
 
 /** etcd's calls would need a round of Raft for each user and role, and could mix states. So the database file is read. */
-export const authStoreOf = (etcd: EtcdClient, database: string): AuthStore => ({
-  call: etcd.call.bind(etcd),
+export const authStoreOf = (etcd: () => EtcdClient, database: string): AuthStore => ({
+  call: (...args) => etcd().call(...args),
   async stored() {
     // This call passes through Raft, so the member has applied all earlier changes. The file has them with the next commit.
-    const { enabled, authRevision } = await etcd.call('authStatus', {});
+    const { enabled, authRevision } = await etcd().call('authStatus', {});
     for (let attempt = 0; attempt < tries; attempt += 1) {
       const stored = readLive(database, (reader) => ({ ...authStateIn(reader), ...usersIn(reader) }));
       const ahead = (stored?.authRevision ?? -1) - Number(authRevision);

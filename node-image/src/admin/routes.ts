@@ -50,7 +50,7 @@ import { usersOrderSchema } from '../../../contracts/wire/users.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { compact } from '../etcd/compaction.ts';
 import { notProbed } from '../observe/observer.ts';
-import { authStoreOf } from './auth-store.ts';
+import type { AuthStore } from './auth-store.ts';
 import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
 import type { FencingTokens } from './fencing-token.ts';
@@ -80,8 +80,7 @@ export interface AdminDeps {
   /** Called after each change, so that the next status reflects it. */
   readonly changed: () => void;
   readonly etcd: () => EtcdClient;
-  /** The path of etcd's database file. */
-  readonly database: string;
+  readonly authStore: AuthStore;
   /** @throws TransientError if a newer order has overtaken this one */
   readonly checkUsersOrder: (sequence: number | undefined) => void;
   readonly snapshot: (request: SnapshotRequest) => SnapshotProgress;
@@ -232,9 +231,9 @@ const changes: Readonly<Record<string, PostRoute>> = {
     await deps.revoke(wanted);
     return {};
   }),
-  '/v1/users': nannyRoute(usersOrderSchema, ({ etcd, database, checkUsersOrder }, order) => {
+  '/v1/users': nannyRoute(usersOrderSchema, ({ authStore, checkUsersOrder }, order) => {
     checkUsersOrder(order.sequence);
-    return applyUsers(authStoreOf(etcd(), database), order);
+    return applyUsers(authStore, order);
   }),
   '/v1/try-authority': nannyRoute(trialOrderSchema, (deps, wanted) => deps.tryAuthority(wanted)),
 };

@@ -30,6 +30,7 @@ import type { AuthStore, StoredAuth } from './auth-store.ts';
 
 /** No password matches it, because it is no bcrypt hash. */
 const noPassword = '*';
+const isPassword = (hash: string): boolean => hash !== '' && hash !== noPassword;
 /** The control plane reads answers of up to 1 MiB. */
 const maxFoundLength = 500_000;
 
@@ -51,26 +52,32 @@ export async function applyUsers(etcd: AuthStore, order: UsersOrder): Promise<Us
   const users = order.users.map((user) => planned(user, order, start));
   const foreign = users.filter(({ state, existing, held }) => state === 'offered' && existing && !held);
   const deleted = users.filter(({ existing, writes }) => !existing && !writes.includes('permissions'));
-  if (!isCheck) {
-    const wanted = users.filter((user) => !deleted.includes(user) && !foreign.includes(user));
-    await removeUsers(etcd, start, wanted, order.remove);
-    await all(wanted.map((user) => putRole(etcd, user)));
-    // One at a time, because etcd computes a bcrypt hash for each new user.
-    for (const user of wanted) await putUser(etcd, user);
-    // Last, so that no client finds authentication on and its user missing.
-    if (order.auth === 'on' && !start.isAuthEnabled) await enable(etcd, start);
-    if (order.auth === 'off' && start.isAuthEnabled) await etcd.call('authDisable', {});
-  }
+  const wanted = users.filter((user) => !deleted.includes(user) && !foreign.includes(user));
+  if (!isCheck) await write(etcd, start, wanted, order);
   const after = isCheck ? before : await etcd.stored();
   const { isAuthEnabled, authRevision, ...found } = after;
+  // A recovery in this task may have lowered the revision.
+  etcd.lossRevision = hasTakenAway(before, after)
+    ? authRevision
+    : Math.min(etcd.lossRevision ?? 0, before.authRevision);
   return {
     auth: isAuthEnabled ? 'on' : 'off',
     authRevision,
     deleted: deleted.map(({ name }) => name),
     foreign: foreign.map(({ name }) => name),
     ...(JSON.stringify(found).length <= maxFoundLength && { found }),
-    hasTakenAway: hasTakenAway(before, after),
+    lossRevision: etcd.lossRevision,
   };
+}
+
+async function write(etcd: AuthStore, start: StoredAuth, wanted: readonly Planned[], order: UsersOrder) {
+  await removeUsers(etcd, start, wanted, order.remove);
+  await all(wanted.map((user) => putRole(etcd, user)));
+  // One at a time, because etcd computes a bcrypt hash for each new user.
+  for (const user of wanted) await putUser(etcd, user);
+  // Last, so that no client finds authentication on and its user missing.
+  if (order.auth === 'on' && !start.isAuthEnabled) await enable(etcd, start);
+  if (order.auth === 'off' && start.isAuthEnabled) await etcd.call('authDisable', {});
 }
 
 function planned(user: WantedUser, { mode }: UsersOrder, { users, roles }: EtcdUsers): Planned {
@@ -182,7 +189,7 @@ async function takeAwayOthers(
       await etcd.call('userDelete', { name });
       continue;
     }
-    if (!isManaged && ![noPassword, ''].includes(passwordHash) && !keep.has(marks.password(user)))
+    if (!isManaged && isPassword(passwordHash) && !keep.has(marks.password(user)))
       await setPassword(etcd, name, noPassword);
     const main = name === rootUser ? rootUser : isManaged && ownRoleOf(name);
     for (const role of user.roles.filter((each) => each !== main && !keep.has(marks.role(user, each))))
@@ -208,8 +215,13 @@ async function enable(etcd: AuthStore, { users, roles }: EtcdUsers): Promise<voi
 function hasTakenAway(before: StoredAuth, after: StoredAuth): boolean {
   if (!after.isAuthEnabled) return false;
   const [earlier, later] = [grantsIn(before), grantsIn(after)];
-  const rolesNow = new Map(after.users.map(({ name, roles }) => [name, roles]));
-  return before.users.some(({ name, roles }) =>
-    losesReading(earlier(before.isAuthEnabled ? roles : [rootUser]), later(rolesNow.get(name) ?? [])),
-  );
+  const usersNow = new Map(after.users.map((user) => [user.name, user]));
+  return before.users.some(({ name, roles, passwordHash }) => {
+    const now = usersNow.get(name);
+    const keepsLogin = now?.passwordHash === passwordHash || !isPassword(passwordHash);
+    return losesReading(
+      earlier(before.isAuthEnabled ? roles : [rootUser]),
+      later(now && keepsLogin ? now.roles : []),
+    );
+  });
 }

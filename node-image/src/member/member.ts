@@ -11,7 +11,7 @@ import type {
   TrialAnswer,
   TrialOrder,
 } from '../../../contracts/wire/admin.ts';
-import { orderSequence } from '../admin/auth-store.ts';
+import { authStoreOf, orderSequence } from '../admin/auth-store.ts';
 import { diskTokenStore, FencingTokens } from '../admin/fencing-token.ts';
 import { LongWork } from '../admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../admin/server.ts';
@@ -173,7 +173,7 @@ export class RunningMember {
         status: () => this.#status.current(),
         changed: () => this.#refreshStatus(),
         etcd: this.#probes.etcd,
-        database: disk.database,
+        authStore: authStoreOf(this.#probes.etcd, disk.database),
         checkUsersOrder: orderSequence(() => performance.now()),
         snapshot: (request) => this.#backups.snapshots.ask(request),
         backup: (order) => this.#backups.shipper.order(order),

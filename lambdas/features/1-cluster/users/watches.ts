@@ -29,11 +29,13 @@ export function closesWatches(before: TenantRecord, after: TenantRecord): boolea
 export function withOpenWatches(
   tenant: TenantRecord,
   ordered: TenantRecord,
-  { auth, authRevision, hasTakenAway }: UsersAnswer,
+  { auth, authRevision, lossRevision = 0 }: UsersAnswer,
 ): TenantRecord | undefined {
   const { loss, applied, waiting } = ordered.users ?? {};
   const isSwitch = applied?.auth !== 'on' && restrictsSomebody(ordered);
-  const isLoss = modeFor(ordered) !== 'check' && (loss !== undefined || isSwitch || hasTakenAway === true);
+  // Only the nanny knows of access that root had granted just before.
+  const hasTakenAway = lossRevision > (applied?.authRevision ?? 0);
+  const isLoss = modeFor(ordered) !== 'check' && (loss !== undefined || isSwitch || hasTakenAway);
   if (auth === 'off' || !isLoss) return undefined;
   // No client knows a new cluster yet. But an operation waits only if the tenant had members that served.
   if (awaitsFirstUsers(ordered) && waiting === undefined) return undefined;

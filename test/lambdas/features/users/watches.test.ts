@@ -1,5 +1,7 @@
 import { hashSync } from 'bcryptjs';
 import { describe, expect, test } from 'vitest';
+import { orderFor } from '../../../../lambdas/features/1-cluster/users/order.ts';
+import { applyUsers } from '../../../../node-image/src/admin/users.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { created, settled, stepsOf } from '../membership/support.ts';
 import { passwordHash, path, tenantWith } from './support.ts';
@@ -57,6 +59,20 @@ test('the plan of turning authentication on knows that it restricts a user that 
   await world.syncUsersOf('acme');
   const { effects } = (await setSpec({ auth: 'on' })).body;
   expect(effects.map(({ code }) => code)).toContain('interrupts-clients');
+});
+
+test.each([
+  ['is answered', false],
+  ['loses its first answer', true],
+])('a password that root has just set is replaced with its watches, if the order %s', async (_, isLost) => {
+  const { world, etcd } = await tenantWith({ users: { app: { write: ['/app/'] } } });
+  await etcd.call('userChangePassword', { name: 'app', hashedPassword: btoa(hashSync('by root', 4)) });
+  await world.send('PATCH', `${path}/users`, { users: { app: { passwordHash } } });
+  if (isLost) await applyUsers(etcd, orderFor(await world.store.get('acme')));
+  await world.sweepUsers();
+  await world.send('PATCH', `${path}/users`, { users: { other: { read: ['/a'] } } });
+  await world.sweepUsers();
+  expect(world.restarted).toEqual(['acme']);
 });
 
 describe('a removal', () => {
