@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ports, withPort } from '../../contracts/etcd/addresses.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
@@ -86,7 +87,9 @@ test.concurrent.each([
   });
   const httpUrl = grpc === 'native' ? withPort(url, ports.http) : url;
   expect(await callTls(`${httpUrl}/version`, tlsOf(alice))).toMatchObject({ status: 0 });
-  await shows(tenantId, [`its certificate ${(alice as { serialNumber?: string }).serialNumber} is revoked.`]);
+  await shows(tenantId, [
+    `its certificate ${new X509Certificate(alice.certificate).serialNumber.toLowerCase()} is revoked.`,
+  ]);
 });
 
 test('a certificate of another CA is listed, except on the native gRPC port, where etcd logs nothing', async () => {
