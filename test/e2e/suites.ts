@@ -203,6 +203,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'takeover-local': { features: ['deployment', 'local-cloud'] },
   'takeover-older': { features: ['deployment'], alone: true },
   'takeover-state': { features: ['deployment', 'migration', 'local-cloud', 'cli'] },
+  'takeover-users': { features: ['deployment', 'users'], alone: true },
   'takeover-versions': { features: ['deployment', 'versions', 'fleet', 'patch'], alone: true },
   teams: { features: ['teams', 'usage', 'api', 'deletion'] },
   'tenant-as-code': { features: ['deployment', 'certificates'] },

@@ -39,8 +39,13 @@ export function defineUsers(define: Define): void {
       if (found.auth === 'off') context.progress(offNote(tenantId));
       if (!found.isApplied)
         context.progress('etcd does not have the latest change yet. It gets it once it serves.');
-      if (found.note !== null) context.progress(found.note);
-      const rows = found.users.map((user) => [user.name, user.owner, passwordText(user), accessText(user)]);
+      if (found.note) context.progress(found.note);
+      const rows = found.users.map((user) => [
+        user.name,
+        user.owner ?? '',
+        passwordText(user),
+        accessText(user),
+      ]);
       context.print(found, () =>
         rows.length === 0
           ? [`"${tenantId}" has no users yet. "nanny connect ${tenantId}" creates the first.`]
