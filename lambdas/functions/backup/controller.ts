@@ -8,6 +8,7 @@ import type { BackupStep } from '../../engine/step-sets.ts';
 import { compareHandlers } from '../../features/1-cluster/consistency/steps.ts';
 import { backupOperationOf } from '../../features/1-cluster/operations/deferred.ts';
 import { spansToRetain } from '../../features/2-records/backup/catalogue/pruning.ts';
+import { hasOlderUsers } from '../../features/2-records/backup/descriptor.ts';
 import { spansFor } from '../../features/2-records/backup/plan/choose.ts';
 import { needsCatalogue } from '../../features/2-records/backup/plan/due.ts';
 import {
@@ -107,6 +108,9 @@ export async function reconcileBackups(
   tenantId: string,
   deadline: Date,
 ): Promise<string> {
+  // A failover takes the users from the descriptor, so their change must not wait for the snapshot that it triggers.
+  const tenant = await deps.store.get(tenantId);
+  if (tenant && hasOlderUsers(tenant)) await syncDescriptor(deps, tenantId);
   const seen = await reconcile(deps, controller, tenantId, deadline);
   await syncDescriptor(deps, tenantId);
   await watchOrigin(deps, tenantId);

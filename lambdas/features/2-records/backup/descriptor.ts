@@ -42,8 +42,6 @@ export const caKeyKey = (tenantId: string, certificate: string): string =>
  */
 export function descriptorState(tenant: TenantRecord): string {
   const { generation, incarnation, status, backups, pki, paused, deferred = [] } = tenant;
-  // The restarts that close watches wait for the descriptor, so their own progress must not outdate it.
-  const { openWatches: _watches, waiting: _waiting, ...users } = tenant.users ?? {};
   return [
     generation,
     incarnation.number,
@@ -65,9 +63,19 @@ export function descriptorState(tenant: TenantRecord): string {
     ...(disputeOf(tenant) ? ['disputed'] : []),
     ...(tenant.departure ? [tenant.departure.state] : []),
     ...(tenant.migration?.finishedAt ? ['finished'] : []),
-    ...(tenant.users ? [`users${fnv1a(inOrder(users)!)}`] : []),
+    ...(tenant.users ? [usersSummary(tenant)] : []),
   ].join(' ');
 }
+
+/** The restarts that close watches wait for the descriptor, so their own progress must not outdate it. */
+function usersSummary(tenant: TenantRecord): string {
+  const { openWatches: _watches, waiting: _waiting, ...users } = tenant.users ?? {};
+  return `users${fnv1a(inOrder(users)!)}`;
+}
+
+/** Whether there is a descriptor, and it has older users than the record. */
+export const hasOlderUsers = (tenant: TenantRecord): boolean =>
+  tenant.users !== undefined && tenant.descriptor?.state?.endsWith(usersSummary(tenant)) === false;
 
 /**
  * A record that was restored to an earlier time must not overwrite the newer descriptor, and only adds its certificate
