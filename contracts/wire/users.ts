@@ -13,6 +13,8 @@ export const userPartSchema = z.enum([
   'roles',
   // It has the given password, or none if none is given.
   'password',
+  // It has the given password, unless etcd has another one.
+  'firstPassword',
 ]);
 export type UserPart = z.infer<typeof userPartSchema>;
 

@@ -33,6 +33,9 @@ async function run(seeds: readonly number[]): Promise<void> {
 
 test('a few sequences keep the four promises', () => run(seedsOf({}, 8)));
 
+test('the sequences that have found faults keep the four promises', () =>
+  run([127_025, 201_830, 201_861, 202_771]));
+
 test('hundreds of sequences keep the four promises', { tags: 'exhaustive', timeout: 3_600_000 }, () =>
   run(seedsOf(process.env, 200)),
 );

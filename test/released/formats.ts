@@ -157,7 +157,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since: 'the end of a pause, a move with its own CA, usage in the outbox: optional',
       },
       {
-        hash: '1711c523e863',
+        hash: '015b4f619945',
         since: 'requests for users and what etcd has, refused clients, large leases, stalls: optional',
       },
     ],
@@ -220,7 +220,7 @@ export const formats: Readonly<Record<string, Format>> = {
           "the spec's auth and users: with defaults; the state of the users, and certificates that need no keys: optional; limits for object keys that no release has exceeded",
       },
       { hash: '86052acd7417', since: 'the times of a purge in a tombstone: optional' },
-      { hash: 'aa57df70aae1', since: 'the users of a deleted tenant: optional' },
+      { hash: '3543fa4d4b40', since: 'the users of a deleted tenant: optional' },
     ],
   },
   cellReservationsSchema: { file: files.cellReservationsSchema, versions: [released('5f809e29961f')] },
@@ -380,7 +380,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '36d064dec9ff', since: 'the key of an imported snapshot: optional' },
       { hash: '14627df39cce', since: 'the end of a pause, a move with its own CA: optional' },
       {
-        hash: '5e787cb4c112',
+        hash: '82ecaf5f33ea',
         since: 'requests for users and what etcd has, refused clients, large leases, stalls: optional',
       },
     ],

@@ -152,7 +152,8 @@ async function putLogin(
   etcd: AuthStore,
   { name, writes, existing, passwordHash }: Planned,
 ): Promise<string[]> {
-  const setsPassword = writes.includes('password');
+  const isFirst = writes.includes('firstPassword') && !isPassword(existing?.passwordHash ?? '');
+  const setsPassword = writes.includes('password') || isFirst;
   // A user that was added without a password can never get one (`UserChangePassword` in server/auth/store.go).
   const isReplaced = setsPassword && passwordHash !== undefined && existing?.passwordHash === '';
   if (isReplaced) await etcd.call('userDelete', { name });

@@ -75,11 +75,13 @@ function partsOf(
     permissionsOf(tenant, name) === undefined || (passwordHash && isWithoutLogin(tenant, name));
   // etcd may still have a removed user, whose password and roles must not return.
   const isReplaced = state === 'leaving';
+  // Root may just have given the user a password.
+  const password: UserPart = change?.isOffer && state !== 'unknown' ? 'firstPassword' : 'password';
   return [
     ...(permissions || isCreated ? (['permissions'] as const) : []),
     ...(adds ? (['additions'] as const) : []),
     ...(permissions || isReplaced ? (['roles'] as const) : []),
-    ...(passwordHash || isReplaced ? (['password'] as const) : []),
+    ...(passwordHash || isReplaced ? [password] : []),
   ];
 }
 

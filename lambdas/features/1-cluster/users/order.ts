@@ -44,7 +44,8 @@ export function orderFor(tenant: TenantRecord): UsersOrder {
     return {
       ...user,
       state: state === 'offered' ? state : state === 'managed' ? 'applied' : 'new',
-      ...(writes.has('password') && passwordHash !== undefined && { passwordHash }),
+      ...((writes.has('password') || writes.has('firstPassword')) &&
+        passwordHash !== undefined && { passwordHash }),
       writes: [...writes],
       ...(request?.adds && { adds: request.adds }),
     };

@@ -210,6 +210,16 @@ describe('a first password', () => {
     expect([hashOf(etcd, 'app'), etcd.revision - before, world.restarted]).toEqual([passwordHash, 1, []]);
   });
 
+  test('does not replace one that root has just set', async () => {
+    const { world, etcd } = await tenantWith({ users: { app: { write: ['/a'] } } });
+    await etcd.call('userChangePassword', { name: 'app', hashedPassword: btoa(replaced) });
+    const { body } = await world.send('POST', `${path}/credentials`, issue);
+    expect([hashOf(etcd, 'app'), body.detail]).toEqual([
+      replaced,
+      expect.stringContaining('has another password'),
+    ]);
+  });
+
   test('keeps the roles of a user that release 0.8 made without a login', async () => {
     const { world, etcd } = await tenantWith({ users: { app: { write: ['/a'] } } });
     Object.assign(etcd.users.get('app'), { hasPassword: false });
