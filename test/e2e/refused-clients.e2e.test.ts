@@ -46,7 +46,7 @@ const shows = (tenantId: string, texts: readonly string[]) =>
 /** The name of a tenant with one member, which has the user alice. */
 async function tenantOn(minor: string, grpc: string): Promise<string> {
   const tenantId = `${grpc}-${minor.replace('.', '')}`;
-  await cloud.create(tenantId, { members: 1, version: (await offered(cloud, minor)).at(-1), grpc });
+  await cloud.create(tenantId, { members: 1, version: (await offered(cloud, minor))[0], grpc });
   await setUser(cloud, tenantId, 'alice', '--prefix', '/alice/');
   return tenantId;
 }
