@@ -249,7 +249,7 @@ const backups: Act[] = [
 ];
 
 const fleet: Act[] = [
-  { line: 'nanny list --export > tenants.yaml', says: /^(Users are not exported.*\s*)?$/ },
+  { line: 'nanny list --export > tenants.yaml', says: /^(Only declared users are exported.*\s*)?$/ },
   {
     line: 'nanny apply -f tenants.yaml --dry-run',
     says: /0 tenants to create, 0 to change, 3 unchanged/,
