@@ -1,5 +1,6 @@
 import { hashSync } from 'bcryptjs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { TransientError } from '../../../../contracts/lib/errors.ts';
 import { orderFor } from '../../../../lambdas/features/1-cluster/users/order.ts';
 import { applyUsers } from '../../../../node-image/src/admin/users.ts';
 import { apiOver } from '../../api/over-world.ts';
@@ -95,6 +96,17 @@ describe('a removal', () => {
       expect((await world.store.get('acme')).users).not.toHaveProperty('openWatches');
     },
   );
+
+  test('succeeds although the descriptor cannot be written for some time', async () => {
+    const { world, api, remove } = await scene(1);
+    const put = vi
+      .spyOn(world.control.descriptors, 'put')
+      .mockRejectedValue(new TransientError('S3 is slow'));
+    const removal = await remove();
+    await world.settle(40);
+    put.mockRestore();
+    expect((await api.ended(removal, 45)).state).toBe('succeeded');
+  });
 
   test('that is repeated meanwhile waits for the restarts too, which cannot be cancelled', async () => {
     const { world, api, restarts, remove } = await scene();

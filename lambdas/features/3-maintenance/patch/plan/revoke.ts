@@ -86,5 +86,8 @@ const restoreRecords = (tenant: TenantRecord, observation: Observation, view: Qu
 /** Success is reported only when a restore of the table can no longer undo the revocation. */
 const waitUntilSaved = (tenant: TenantRecord, observation: Observation, now: Date) =>
   tenant.operation?.cancelled === undefined
-    ? waitUntilFinal(tenant, observation, now, { what: 'the revocation', since: tenant.pki?.revoked?.since })
+    ? waitUntilFinal(tenant, observation, now, {
+        what: 'the revocation',
+        since: tenant.pki?.revoked?.since ?? tenant.operation?.since,
+      })
     : undefined;

@@ -3,7 +3,7 @@
 // higher number than the record shows that the table has lost data, and is not replaced by that record.
 
 import { backupNamed, withLaterKeep } from '../../../../../contracts/api/backups/backup.ts';
-import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
+import { ConflictError, ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import type { Descriptors } from '../../../../engine/ports/buckets.ts';
 import type { Clock } from '../../../../engine/ports/clock.ts';
@@ -44,7 +44,10 @@ export async function syncDescriptor(deps: DescriptorDeps, tenantId: string): Pr
   if (tenant === undefined) return noteDeletion(deps, tenantId);
   if (!isDescriptorDue(tenant, deps.clock.now())) return;
   try {
-    await write(deps, tenantId);
+    // The later of two concurrent writers has the newer record, but may lose in the bucket.
+    await write(deps, tenantId).catch((error: unknown) =>
+      error instanceof ConflictError ? write(deps, tenantId) : Promise.reject(error),
+    );
   } catch (error) {
     if (!(error instanceof ControlPlaneError && (error.retryable || error.code === 'conflict'))) throw error;
     deps.log.warn(`The descriptor was not written: ${error.message}`, { tenantId });
