@@ -57,6 +57,8 @@ export interface Mix {
   readonly turns: readonly [least: number, most: number];
   /** The share of each operation among all turns, in percent. */
   readonly operations: Partial<Record<Operation['kind'], number>>;
+  /** Root grants what it is about to revoke. A few short sequences would seldom have something to revoke otherwise. */
+  readonly grantsFirst?: boolean;
   /** @default all */
   readonly clients?: readonly Client[];
 }
@@ -184,7 +186,15 @@ class Drawer {
   }
 }
 
+function withGrantBefore(turn: Turn): Turn[] {
+  const { step } = turn;
+  if (step.kind === 'revoke-role') return [{ step: { ...step, kind: 'grant-role', swept: true } }, turn];
+  if (step.kind !== 'revoke-permission') return [turn];
+  return [{ step: { ...step, kind: 'grant-permission', level: 'write', swept: true } }, turn];
+}
+
 export function drawSequence(seed: number, mix: Mix): Sequence {
   const drawer = new Drawer(seed, mix);
-  return { seed, names: drawer.names, turns: drawer.turns() };
+  const turns = drawer.turns();
+  return { seed, names: drawer.names, turns: mix.grantsFirst ? turns.flatMap(withGrantBefore) : turns };
 }

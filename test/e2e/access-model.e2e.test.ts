@@ -16,6 +16,7 @@ const tenantsAtOnce = 4;
 
 const mix: Mix = {
   turns: [3, 6],
+  grantsFirst: true,
   operations: { sweep: 2, recovery: 1.5, wake: 3, restore: 1.5, undelete: 1.5, clone: 1.5, move: 1 },
   ...(release && { clients: ['api'] }),
 };
