@@ -73,9 +73,12 @@ function usersSummary(tenant: TenantRecord): string {
   return `users${fnv1a(inOrder(users)!)}`;
 }
 
-/** Whether there is a descriptor, and it has older users than the record. */
-export const hasOlderUsers = (tenant: TenantRecord): boolean =>
-  tenant.users !== undefined && tenant.descriptor?.state?.endsWith(usersSummary(tenant)) === false;
+/** Whether there is a descriptor, and the users have been changed since. Each such change raises the generation. */
+export function hasOlderUsers(tenant: TenantRecord): boolean {
+  const { users, descriptor, generation } = tenant;
+  if (users === undefined || descriptor?.state === undefined) return false;
+  return !descriptor.state.startsWith(`${generation} `) && !descriptor.state.endsWith(usersSummary(tenant));
+}
 
 /**
  * A record that was restored to an earlier time must not overwrite the newer descriptor, and only adds its certificate
