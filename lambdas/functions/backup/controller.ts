@@ -109,9 +109,10 @@ export async function reconcileBackups(
   deadline: Date,
 ): Promise<string> {
   // A failover takes the users from the descriptor, so their change must not wait for the snapshot that it triggers.
-  const tenant = await deps.store.get(tenantId);
-  if (tenant && hasOlderUsers(tenant)) await syncDescriptor(deps, tenantId);
-  const seen = await reconcile(deps, controller, tenantId, deadline);
+  const onObserved = async (tenant: TenantRecord) => {
+    if (hasOlderUsers(tenant)) await syncDescriptor(deps, tenantId);
+  };
+  const seen = await reconcile(deps, { ...controller, onObserved }, tenantId, deadline);
   await syncDescriptor(deps, tenantId);
   await watchOrigin(deps, tenantId);
   const cleared = await clearTombstone(deps, tenantId);
