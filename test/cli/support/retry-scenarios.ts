@@ -225,6 +225,7 @@ export const commandLines: Readonly<Record<string, Prepare | undefined>> = {
  * migrate-brief runs the whole migration with lost answers.
  */
 export const requestSequences: Readonly<Record<string, (api: Api, stage: Stage) => Promise<unknown>>> = {
+  'keys of refused writes': (api) => api.call('getRefusedClients', { tenantId: 'acme' }),
   check: (api) => api.call('getFleet'),
 
   async 'list and restore as a team'(api) {
