@@ -80,7 +80,7 @@ describe('the selection', () => {
   });
 
   test.for([
-    [['alarm'], /no suite "alarm". Suites: .*alarms,/],
+    [['alarm'], /no suite "alarm". Suites: access-model, alarms,/],
     [['--all', 'alarms'], /either --all or/],
     [['--shard', '5/4'], /--shard must be/],
     [['--shard', '1/2', 'kill'], /2 parts, but the number of selected suites is 1/],
