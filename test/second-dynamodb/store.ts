@@ -22,10 +22,19 @@ const connect = () =>
   });
 let moto: ReturnType<typeof spawn> | undefined;
 
+/**
+ * Serves one request at a time. `moto_server` has a thread for each (moto/server.py), and moto's DynamoDB takes no lock
+ * between a condition and its write, so two conditional writes that exclude each other could both succeed.
+ */
+const serialServer = `
+from moto.server import DomainDispatcherApplication, create_backend_app, run_simple
+run_simple("127.0.0.1", ${port}, DomainDispatcherApplication(create_backend_app), threaded=False)
+`;
+
 beforeAll(async () => {
   if (process.env.DYNAMODB_PORT === undefined) {
     const programs = await pythonWith('test/second-dynamodb/requirements.txt', '.cache/moto/python');
-    moto = spawn(join(programs, 'moto_server'), ['--host', '127.0.0.1', '--port', String(port)], {
+    moto = spawn(join(programs, 'python'), ['-c', serialServer], {
       env: { AWS_EC2_METADATA_DISABLED: 'true' },
       stdio: 'ignore',
     });
