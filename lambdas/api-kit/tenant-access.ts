@@ -2,7 +2,6 @@ import { describeSuccessor } from '../../contracts/api/migration/departure.ts';
 import { ConflictError, NotFoundError } from '../../contracts/lib/errors.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
 import type { ApiCell } from '../model/cell.ts';
-import type { Operation } from '../model/operation.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { teamOf } from '../model/team.ts';
 import type { ApiDeps } from './deps.ts';
@@ -37,15 +36,6 @@ export function cellOf(
     );
   }
   return cell;
-}
-
-/** The operation that the record names, if its item can be read. */
-export async function readCurrentOperation(
-  deps: Pick<ApiDeps, 'store'>,
-  tenant: TenantRecord,
-): Promise<Operation | undefined> {
-  if (tenant.operation === undefined) return undefined;
-  return deps.store.getOperation(tenant.tenantId, tenant.operation.operationId);
 }
 
 export async function documentOf(deps: ApiDeps, tenant: TenantRecord): Promise<TenantDocument> {

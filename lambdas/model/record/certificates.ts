@@ -90,7 +90,6 @@ const refusalSchema = z.strictObject({
   times: z.int().min(1),
   addresses: z.array(z.string().max(64)),
 });
-export type TrialRefusal = z.infer<typeof refusalSchema>;
 
 /**
  * The phases of a CA rotation. Members trust a CA before it signs anything, and until nothing that it signed is in use
