@@ -2,16 +2,12 @@ import { messageOf } from '../../contracts/lib/errors.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
 import { testCloud } from '../../test/e2e/support/cloud/cloud.ts';
-import { resultsFolder } from '../../test/e2e/support/recovery-times/row.ts';
-import {
-  type SlowResults,
-  saveSlowResults,
-  slowTable,
-} from '../../test/e2e/support/recovery-times/slow-members.ts';
+import { type SlowResults, slowTable } from '../../test/e2e/support/recovery-times/slow-members.ts';
 import {
   forgetGaps,
   type GapResults,
   type GapRow,
+  gapsFile,
   gapTable,
   saveGaps,
 } from '../../test/e2e/support/recovery-times/write-gaps.ts';
@@ -91,7 +87,6 @@ export async function benchWriteGap(context: AloneContext, options: GapOptions):
     for (const row of options.slowRows) {
       slow[row] = await measureSlowRow(tenant, row, say);
       say(`${slowTable({ [row]: slow[row] })}\n`);
-      saveSlowResults(slow);
     }
     await clear();
     return slowTable(slow);
@@ -101,10 +96,10 @@ export async function benchWriteGap(context: AloneContext, options: GapOptions):
   for (let run = 1; run <= runs; run++)
     for (let rows of groups.values()) while (rows.length > 0) rows = await measureOnNewTenant(rows);
   const tables = [
-    options.rows.length > 0 && gapTable(results),
+    options.rows.length > 0 && `${gapTable(results)}\n\nThe results are in ${gapsFile}.`,
     options.slowRows.length > 0 && (await measureSlowMembers()),
   ];
-  const summary = [...tables.filter(Boolean), `The results are in ${resultsFolder}.`].join('\n\n');
+  const summary = tables.filter(Boolean).join('\n\n');
   if (problems.length > 0) throw new RequirementMissed([summary, ...problems].join('\n'));
   return options.withKubernetes
     ? `${summary}\nkube-controller-manager kept its leadership in every planned row.`

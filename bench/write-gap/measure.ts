@@ -3,7 +3,7 @@ import { messageOf } from '../../contracts/lib/errors.ts';
 import type { MemberDocument } from '../../lambdas/api-kit/tenant-document.ts';
 import { timelineOf } from '../../test/e2e/support/cloud/timeline.ts';
 import { until } from '../../test/e2e/support/cloud/until.ts';
-import { thisMachine } from '../../test/e2e/support/recovery-times/row.ts';
+import { thisMachine } from '../../test/e2e/support/recovery-times/machine.ts';
 import {
   type GapRow,
   type GapRun,

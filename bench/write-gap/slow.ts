@@ -3,7 +3,7 @@ import { ports } from '../../contracts/etcd/addresses.ts';
 import type { ChaosAction } from '../../local/chaos/actions.ts';
 import { timelineOf } from '../../test/e2e/support/cloud/timeline.ts';
 import { until } from '../../test/e2e/support/cloud/until.ts';
-import { thisMachine } from '../../test/e2e/support/recovery-times/row.ts';
+import { thisMachine } from '../../test/e2e/support/recovery-times/machine.ts';
 import {
   partsOf,
   type SlowFault,

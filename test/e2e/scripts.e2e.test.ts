@@ -11,9 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseDocument } from '../../local/aws/policy-document.ts';
 import { Iam } from '../../local/iam/iam.ts';
 import { repoDir } from './support/cloud/cloud.ts';
-import { scenarios } from './support/recovery-times/scenarios.ts';
-import { labelsOf } from './support/recovery-times/wording.ts';
-import { gapLabels } from './support/recovery-times/write-gaps.ts';
+import { publishedRows } from './support/recovery-times/write-gaps.ts';
 
 const copy = mkdtempSync(join(tmpdir(), 'nanny-scripts-'));
 beforeAll(() => {
@@ -32,25 +30,17 @@ const npmRun = (script: string) =>
 const failure = (words: string) => ({ code: 1, stderr: expect.stringContaining(words) });
 const read = (file: string) => readFileSync(join(copy, file), 'utf8');
 
-test('npm run recovery-times writes the times of a measured suite into the page, and keeps the others', async () => {
-  await expect(npmRun('recovery-times')).rejects.toMatchObject(failure('No section was measured'));
-  const { saveRow } = await import(join(copy, 'test/e2e/support/recovery-times/row.ts'));
-  for (const scenario of scenarios.remediate)
-    saveRow({
-      ...{
-        topic: 'remediate',
-        scenario,
-        settings: '',
-        at: '2026-11-22T15:00:00.000Z',
-        machine: 'any',
-      },
-      ...{ detectionMs: 1_230, repairMs: 45_600, longestGapMs: 7_890, writes: 100, failed: 2, lost: 0 },
-    });
+test('npm run recovery-times writes the page only when all of its rows are measured', async () => {
+  const { saveGaps } = await import(join(copy, 'test/e2e/support/recovery-times/write-gaps.ts'));
+  const run = {
+    ...{ at: '2026-11-22T15:00:00.000Z', machine: 'any', database: '9 keys', breakdown: [] },
+    ...{ longestGapMs: 7_890, lost: 0, repairMs: 45_600, failed: 2, lostLeases: 1, watchDelayMs: 400 },
+  };
+  saveGaps(Object.fromEntries(publishedRows.filter((row) => row !== 'patch').map((row) => [row, [run]])));
+  await expect(npmRun('recovery-times')).rejects.toMatchObject(failure('are not measured: patch\n'));
+  saveGaps({ patch: [run] });
   await npmRun('recovery-times');
-  const page = read('docs/reference/recovery-times.md');
-  for (const label of Object.values(labelsOf('remediate')))
-    expect(page).toContain(`| ${label} | 1.23 s | 45.6 s | 7.89 s | 0 |`);
-  expect(page).toContain(`| ${gapLabels.restore} |`);
+  expect(read('docs/reference/recovery-times.md')).toContain('| Patch | 7.9 s | – | 1 | 0 | 46 s |');
 });
 
 test('npm run iam:used adds a permission from one suite, and removes one after the suites that could use it', async () => {

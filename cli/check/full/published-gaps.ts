@@ -2,9 +2,6 @@
 const rows: Readonly<Record<string, string>> = {
   heal: "The leader's task is stopped in order",
   patch: 'Patch',
-  scale: 'Scale to five members and back',
-  backup: 'Full snapshot',
-  drill: 'Restore drill',
   kept: 'Restore in place',
 };
 

@@ -71,14 +71,7 @@ test('the manual has a gap for each step that is compared with one', () => {
   const gaps = publishedGaps(
     readFileSync(new URL('../../../docs/reference/recovery-times.md', import.meta.url), 'utf8'),
   );
-  expect(steps.map(({ id }) => id).filter((id) => gaps[id]! > 0)).toEqual([
-    'heal',
-    'patch',
-    'scale',
-    'backup',
-    'drill',
-    'kept',
-  ]);
+  expect(steps.map(({ id }) => id).filter((id) => gaps[id]! > 0)).toEqual(['heal', 'patch', 'kept']);
 });
 
 test('the report names no account, caller, address or secret, but keeps the cause of a failure', () => {

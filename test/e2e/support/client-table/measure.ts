@@ -7,7 +7,7 @@ import { clientUrl, ports, withPort } from '../../../../contracts/etcd/addresses
 import { etcd3Client } from '../cloud/clients.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { isThorough } from '../cloud/runtime.ts';
-import { thisMachine } from '../recovery-times/row.ts';
+import { thisMachine } from '../recovery-times/machine.ts';
 import type { BusyKey } from './busy-key.ts';
 import { libraries, obstacleTo, versionOf } from './libraries.ts';
 import { allStarted, leaseKeyOf, leaseOf, stoppedActivities } from './observe.ts';

@@ -1,7 +1,4 @@
-/**
- * The scenarios that the suites of `npm run e2e` measure and print. wording.ts selects those of
- * docs/reference/recovery-times.md.
- */
+/** The scenarios that the suites of `npm run e2e` measure and print. */
 export const scenarios = {
   remediate: [
     'etcd killed: restart in place',

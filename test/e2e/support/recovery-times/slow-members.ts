@@ -1,6 +1,3 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { resultsFolder } from './row.ts';
 import { secondsRange } from './write-gaps.ts';
 
 const faultLabels = {
@@ -42,17 +39,6 @@ export interface SlowRun {
 }
 
 export type SlowResults = Partial<Record<SlowRow, SlowRun>>;
-
-const file = join(resultsFolder, 'slow-members.json');
-
-export const readSlowResults = (): SlowResults =>
-  existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
-
-/** Replaces the results of these rows, and keeps those of the others. */
-export function saveSlowResults(results: SlowResults): void {
-  mkdirSync(resultsFolder, { recursive: true });
-  writeFileSync(file, `${JSON.stringify({ ...readSlowResults(), ...results }, null, 2)}\n`);
-}
 
 export function slowTable(results: SlowResults): string {
   const cell = ({ normalMs, failed }: Relief, limitMs: number) =>

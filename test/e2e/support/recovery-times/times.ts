@@ -2,11 +2,10 @@ import type { TenantDocument } from '../../../../lambdas/api-kit/tenant-document
 import type { Operation, TimelineEvent } from '../../../../lambdas/model/operation.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { type EtcdTruth, etcdWitness, isWhole } from '../cloud/etcd-truth.ts';
-import { isThorough, launchLike } from '../cloud/runtime.ts';
 import { timelineOf } from '../cloud/timeline.ts';
 import { until } from '../cloud/until.ts';
 import type { Lap, Load } from '../load/load.ts';
-import { cellsOf, type RecoveryRow, rowHeadings, saveRow, thisMachine } from './row.ts';
+import { cellsOf, type RecoveryRow, rowHeadings } from './row.ts';
 import type { Scenario, Topic } from './scenarios.ts';
 
 export interface Fault<T extends Topic> {
@@ -51,30 +50,19 @@ export interface RecoveryTimes<T extends Topic> {
    * and the members' answers (which ends the measurement), then according to the tenant document.
    */
   measure(fault: Fault<T>): Promise<Measured>;
-  /** Ends the loads, counts what was lost, keeps the rows for `npm run recovery-times` and prints them. */
+  /** Ends the loads, counts what was lost, and prints the rows. */
   finish(): Promise<void>;
 }
 
 type Row = Omit<RecoveryRow, 'lost'> & { readonly load: Load; readonly nextKey: number };
 
-/** `at`: ms since the epoch. */
-interface Timed {
-  readonly at: number;
-  readonly lap: Lap;
+function rowOf({ lap, ...rest }: Omit<Row, keyof Lap | 'writes'> & { readonly lap: Lap }): Row {
+  const { longestGapMs, failed, acknowledged: writes, nextKey } = lap;
+  return { ...rest, longestGapMs, failed, writes, nextKey };
 }
 
 export function recoveryTimes<T extends Topic>(cloud: TestCloud, topic: T): RecoveryTimes<T> {
   const rows: Row[] = [];
-  const rowOf = ({
-    lap,
-    at,
-    ...rest
-  }: Omit<Row, keyof Lap | 'writes' | 'at' | 'machine' | 'topic'> & Timed): Row => {
-    const { longestGapMs, failed, acknowledged: writes, nextKey } = lap;
-    const seen = { longestGapMs, failed, writes, nextKey };
-    const now = { at: new Date(at).toISOString(), machine: thisMachine() };
-    return { topic, ...rest, ...seen, ...now };
-  };
   return {
     async operate({ load, scenario, ask, meanwhile, settings = '', deadlineMs = 180_000 }) {
       await load.lap();
@@ -93,9 +81,7 @@ export function recoveryTimes<T extends Topic>(cloud: TestCloud, topic: T): Reco
       const first = operation.steps.find(({ startedAt }) => Date.parse(startedAt) >= askedAt);
       const begun = Date.parse(first?.startedAt ?? operation.updatedAt);
       const repairMs = Date.parse(operation.endedAt ?? operation.updatedAt) - begun;
-      rows.push(
-        rowOf({ load, scenario, settings, at: askedAt, detectionMs: begun - askedAt, repairMs, lap }),
-      );
+      rows.push(rowOf({ load, scenario, settings, detectionMs: begun - askedAt, repairMs, lap }));
       return { operation, lap, tenant };
     },
     async measure({ load, scenario, hurt, detects = () => true, healthy = () => true, ...rest }) {
@@ -128,7 +114,7 @@ export function recoveryTimes<T extends Topic>(cloud: TestCloud, topic: T): Reco
         const detectionMs = Date.parse(detected.at) - hurtAt;
         // If etcd had recovered before the timeline reported the fault, the repair itself counts as 0 ms.
         const repairMs = Math.max(0, wholeAt - hurtAt - detectionMs);
-        rows.push(rowOf({ load, scenario, settings, at: hurtAt, detectionMs, repairMs, lap }));
+        rows.push(rowOf({ load, scenario, settings, detectionMs, repairMs, lap }));
         return { detectionMs, repairMs, lap, truth, tenant };
       } finally {
         witness.close();
@@ -146,9 +132,7 @@ export function recoveryTimes<T extends Topic>(cloud: TestCloud, topic: T): Reco
           done.push({ ...row, lost: lost.filter((number) => number >= from && number < to).length });
         });
       }
-      // The page has Fargate's times from the benchmark write-gap, and from the suites those of instant launches under
-      // the full load.
-      if (launchLike === undefined && isThorough) for (const row of done) saveRow(row);
+      console.log(`Recovery times of ${topic}:`);
       console.log([rowHeadings, ...done.map(cellsOf)].map((cells) => cells.join(' | ')).join('\n'));
     },
   };

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import { resultsFolder } from './row.ts';
+import { repoDir } from '../cloud/cloud.ts';
 
 const plannedLabels = {
   baseline: 'No event',
@@ -39,6 +39,21 @@ export const gapLabels = {
 
 export type GapRow = keyof typeof gapLabels;
 export const gapRows = Object.keys(gapLabels) as GapRow[];
+
+/** The rows of docs/reference/recovery-times.md. They are few, so that each release can measure all of them. */
+export const publishedRows: readonly GapRow[] = [
+  'defragmentation',
+  'patch',
+  'restore',
+  'leader-stopped',
+  'leader-restarted',
+  'one-killed',
+  'leader-silent',
+  'two-killed',
+  'all-lost',
+  'only-killed',
+];
+
 export const isPlanned = (row: GapRow): boolean => row in plannedLabels;
 
 /** On a silent host, the stall depends on the client's settings. These rows have clients with two kinds of them. */
@@ -83,7 +98,7 @@ export type GapRun = z.infer<typeof gapRunSchema>;
 const gapResultsSchema = z.partialRecord(z.enum(gapRows), z.array(gapRunSchema).min(1));
 export type GapResults = z.infer<typeof gapResultsSchema>;
 
-export const gapsFile = join(resultsFolder, 'client-gaps.json');
+export const gapsFile = join(repoDir, '.cache', 'recovery-times', 'client-gaps.json');
 
 export const readGaps = (): GapResults =>
   existsSync(gapsFile) ? gapResultsSchema.parse(JSON.parse(readFileSync(gapsFile, 'utf8'))) : {};
@@ -113,8 +128,7 @@ function rangeOf(values: readonly number[], format: (value: number) => string): 
 export const secondsRange = (ms: readonly number[]): string =>
   `${rangeOf(ms, (value) => (value / 1000).toFixed(value < 9_950 ? 1 : 0))} s`;
 
-/** `nanny check --full` reads the first of these from the page (cli/check/full/published-gaps.ts). */
-export const gapColumns = [
+const gapColumns = [
   'Longest stall',
   'Served again after',
   'Failed requests',
@@ -127,7 +141,7 @@ export const gapColumns = [
 ] as const;
 
 /** The lines of the table, in order. */
-export const gapLines = gapRows.flatMap((row) =>
+const gapLines = gapRows.flatMap((row) =>
   isSilent(row)
     ? [
         { row, label: `${gapLabels[row]}: default clients`, isRecommended: false },
