@@ -147,8 +147,8 @@ test('the local cloud has the topics that the setting names, as a value or as te
 
 test("the guide's encrypted topic admits the alarms of the team's tenants, and no others", () => {
   const [arn, keyArn] = [topic('payments-alerts'), 'arn:aws:kms:us-east-1:000000000000:key/k'];
-  const template = /```yaml\n(.*?)```/s
-    .exec(readFileSync('docs/guides/teams.md', 'utf8'))![1]!
+  const template = readFileSync('examples/notifications/team-topic.yaml', 'utf8')
+    .replace(/\$\{DeploymentName\}\/\$\{Prefix\}/, 'etcd-nanny/payments-')
     .replaceAll('!Ref Topic', `"${arn}"`)
     .replaceAll(/!Ref AWS::AccountId/g, '"000000000000"')
     .replaceAll(
