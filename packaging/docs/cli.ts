@@ -6,7 +6,7 @@ import { allCommands, commandPath, subcommand } from '../../cli/terminal/argumen
 import { isGlobalOption } from '../../cli/terminal/context.ts';
 import { commandGroups } from '../../cli/terminal/help.ts';
 import { fieldsOfSpec } from '../../contracts/spec/spec.ts';
-import { code, fillPage, generatedFrom, table } from './markdown.ts';
+import { code, fillPage, generatedFrom } from './markdown.ts';
 import { describeOnce, type OptionRow, optionTable } from './option-tables.ts';
 
 const { program } = await createCli({ output: {} } as World);
@@ -128,17 +128,11 @@ function indexOf(commands: readonly Command[]): string {
   const listed = commands.flatMap((command) =>
     collapsed.includes(command.name()) || command.commands.length === 0 ? [command] : childrenOf(command),
   );
-  return table(
-    ['Command', 'Description'],
-    listed.map((command) => [
-      `[${code(usageOf(command))}](commands.md${linkTo(command)})`,
-      escaped(command.description()),
-    ]),
-  );
+  return listed.map((command) => `[${code(usageOf(command))}](commands.md${linkTo(command)})`).join(', ');
 }
 
 /** Only the index of this page is generated. */
 export const cliPage = (): string =>
   fillPage(readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8'), {
-    commands: groups.map(([title, commands]) => `### ${title}\n\n${indexOf(commands)}`).join('\n\n'),
+    commands: groups.map(([title, commands]) => `- **${title}:** ${indexOf(commands)}`).join('\n'),
   });

@@ -13,7 +13,7 @@ import {
 } from './support/cloud/cloud.ts';
 import { freePort } from './support/cloud/free-port.ts';
 import { until } from './support/cloud/until.ts';
-import { linesOf, tableCommandsOf } from './support/scenarios/documented.ts';
+import { linesOf, listedCommandsOf } from './support/scenarios/documented.ts';
 
 /**
  * Every command of README.md and docs/reference/cli.md, as it stands there and in an order in which one leads to the next. Where it has a
@@ -349,7 +349,7 @@ test('every documented command is run here or in another test', () => {
   const documented = [
     ...linesOf('README.md'),
     ...linesOf('docs/reference/cli.md'),
-    ...tableCommandsOf('docs/reference/cli.md'),
+    ...listedCommandsOf('docs/reference/cli.md'),
   ];
   const run = Object.values(chapters).flatMap((acts) => acts.map(({ line }) => line));
   expect(documented.length).toBeGreaterThan(60);

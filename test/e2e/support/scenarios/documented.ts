@@ -16,11 +16,8 @@ export const linesOf = (page: string): string[] =>
         .trim(),
     );
 
-/** Commands in the left column of the page's tables. `a|b` in a group gives two commands. */
-export const tableCommandsOf = (page: string): string[] =>
-  [...textOf(page).matchAll(/^\| (\[?`nanny .*?) \| /gm)]
-    .flatMap(([, cell = '']) => [...cell.matchAll(/`(nanny [^`]+)`/g)].map(([, command]) => command!))
-    .flatMap((command) => {
-      const [, group, words, rest] = /^(nanny \w+) (\w+(?:\\\|\w+)+)(.*)$/.exec(command) ?? [];
-      return words === undefined ? [command] : words.split('\\|').map((word) => `${group} ${word}${rest}`);
-    });
+/** Commands in the page's index, and in the left column of its tables. */
+export const listedCommandsOf = (page: string): string[] =>
+  [...textOf(page).matchAll(/^- \*\*[^*]+:\*\* \[`nanny .*|^\| `nanny .*? \| /gm)].flatMap(([place]) =>
+    [...place.matchAll(/`(nanny [^`]+)`/g)].map(([, command]) => command!),
+  );
