@@ -9,7 +9,7 @@ import { resolveCompatible } from '../node-image/binaries/any.ts';
 import { systemMachine } from '../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../node-image/binaries/resolve.ts';
 import { isRunning, processStartedAt } from '../node-image/for-cli.ts';
-import { clientOf, requestHandler } from './check/aws/access.ts';
+import { clientOf, requestHandler } from './system/aws-access.ts';
 import { startBackground } from './system/background.ts';
 import { CliError } from './system/errors.ts';
 import { startForwarding } from './system/forward.ts';

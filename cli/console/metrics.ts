@@ -7,12 +7,12 @@ import {
   tenantMetrics,
 } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import { minuteMs } from '../../contracts/lib/time-units.ts';
-import { type AwsAccess, clientOf } from '../check/aws/access.ts';
 import { ask } from '../check/aws/ask.ts';
 import { readMetricData } from '../check/aws/metric-data.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import { findDeployment } from '../check/deployed/deployment.ts';
 import { readParts } from '../check/deployed/reader.ts';
+import { type AwsAccess, clientOf } from '../system/aws-access.ts';
 
 const metricNames = [
   'WriteMargin',

@@ -3,12 +3,12 @@ import { parseTemplate } from '../../contracts/api/stack-template.ts';
 import { sizeClasses, sizesInOrder } from '../../contracts/spec/sizes.ts';
 import { interfaceServices } from '../../lib/aws-services.ts';
 import { trialOutput, trialTenant } from '../../lib/trial.ts';
-import { type AwsAccess, clientOf } from '../check/aws/access.ts';
 import { ask } from '../check/aws/ask.ts';
 import { readStacks } from '../check/aws/stacks.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import { findDeployment } from '../check/deployed/deployment.ts';
 import { isLoopback, type Target } from '../deployment/target.ts';
+import { type AwsAccess, clientOf } from '../system/aws-access.ts';
 import { type CostInput, defaultCopyDays } from './estimate.ts';
 
 interface Resource {

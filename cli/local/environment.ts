@@ -1,9 +1,9 @@
 import { parse, resolve } from 'node:path';
 import { GetFederationTokenCommand, STSClient, STSServiceException } from '@aws-sdk/client-sts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import { requestHandler } from '../check/aws/access.ts';
 import { apiIdOf } from '../deployment/api-arn.ts';
 import { type CloudFile, readCloudFile } from '../deployment/target.ts';
+import { requestHandler } from '../system/aws-access.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';
 import { decodeText } from '../system/text-file.ts';

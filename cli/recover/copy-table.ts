@@ -1,11 +1,11 @@
 import { DynamoDBClient, GetItemCommand, PutItemCommand, paginateScan } from '@aws-sdk/client-dynamodb';
 import pMap from 'p-map';
-import { clientOf } from '../check/aws/access.ts';
 import { answered, ask } from '../check/aws/ask.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import { findDeployment } from '../check/deployed/deployment.ts';
 import { readParts } from '../check/deployed/reader.ts';
 import type { Api } from '../deployment/api.ts';
+import { clientOf } from '../system/aws-access.ts';
 import { UsageError } from '../system/errors.ts';
 import type { CommandContext } from '../terminal/context.ts';
 

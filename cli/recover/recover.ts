@@ -16,7 +16,7 @@ import {
   S3BackupObjects,
   S3Documents,
 } from '../../lambdas/without-api/recover.ts';
-import { type AwsAccess, clientOf, transferHandler } from '../check/aws/access.ts';
+import { type AwsAccess, clientOf, transferHandler } from '../system/aws-access.ts';
 import { CliError } from '../system/errors.ts';
 import { copyVersion, type ObjectVersion, versionsAt } from './versions.ts';
 

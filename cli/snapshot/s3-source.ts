@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { requestHandler, transferHandler } from '../check/aws/access.ts';
+import { requestHandler, transferHandler } from '../system/aws-access.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import type { SnapshotSource } from './source.ts';

@@ -1,5 +1,5 @@
 import { CloudFormationClient, paginateDescribeStacks, type Stack } from '@aws-sdk/client-cloudformation';
-import { type AwsAccess, clientOf } from './access.ts';
+import { type AwsAccess, clientOf } from '../../system/aws-access.ts';
 import { ask } from './ask.ts';
 
 /** The fields of a CloudFormation stack that the checks use. */

@@ -9,7 +9,7 @@ import { paginateListSubscriptionsByTopic, SNSClient } from '@aws-sdk/client-sns
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { parseTemplate } from '../../../contracts/api/stack-template.ts';
 import { hourMs } from '../../../contracts/lib/time-units.ts';
-import { type AwsAccess, clientOf } from '../aws/access.ts';
+import { type AwsAccess, clientOf } from '../../system/aws-access.ts';
 import { answered, ask } from '../aws/ask.ts';
 import { readMetricData } from '../aws/metric-data.ts';
 import { readStacks, type StackView } from '../aws/stacks.ts';

@@ -1,8 +1,8 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { testAlarmName } from '../../../contracts/api/monitoring/alarm-names.ts';
+import { clientOf } from '../../system/aws-access.ts';
 import { CliError } from '../../system/errors.ts';
 import type { CommandContext } from '../../terminal/context.ts';
-import { clientOf } from '../aws/access.ts';
 import { findDeployment } from '../deployed/deployment.ts';
 import { alertTopicsOf } from '../deployed/parts.ts';
 import { deployedView } from '../deployed/view.ts';

@@ -1,5 +1,5 @@
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
-import { clientOf } from '../aws/access.ts';
+import { clientOf } from '../../system/aws-access.ts';
 import { ask } from '../aws/ask.ts';
 import { type CheckStep, until } from './run.ts';
 

@@ -18,7 +18,7 @@ import { alarmName } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { memberOfFinalKey } from '../../../contracts/backup/final-snapshot.ts';
 import { tenantPrefix } from '../../../contracts/backup/keys.ts';
 import { tenantTag } from '../../../lambdas/without-api/check.ts';
-import { type AwsAccess, clientOf } from '../aws/access.ts';
+import { type AwsAccess, clientOf } from '../../system/aws-access.ts';
 import { ask } from '../aws/ask.ts';
 
 /** Where a deployment keeps its tenants. */

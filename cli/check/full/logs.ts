@@ -1,8 +1,8 @@
 import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-cloudwatch-logs';
 import type { LogLine } from '../../../client/api/documents.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
+import { clientOf } from '../../system/aws-access.ts';
 import { CliError } from '../../system/errors.ts';
-import { clientOf } from '../aws/access.ts';
 import { ask } from '../aws/ask.ts';
 import type { StackView } from '../aws/stacks.ts';
 import type { Run } from './run.ts';

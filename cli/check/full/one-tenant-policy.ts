@@ -3,9 +3,9 @@ import { type ApiRequest, requestFor } from '../../../client/api/request.ts';
 import { stageArnOf } from '../../../contracts/api/access/stage.ts';
 import { ambiguousArns } from '../../../lib/policies/api-roles.ts';
 import type { Api } from '../../deployment/api.ts';
+import { clientOf } from '../../system/aws-access.ts';
 import { CliError } from '../../system/errors.ts';
 import type { AwsCredentials } from '../../system/world.ts';
-import { clientOf } from '../aws/access.ts';
 import { ask } from '../aws/ask.ts';
 import type { CheckStep, Run } from './run.ts';
 

@@ -1,7 +1,7 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { alarmName } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { plural } from '../../output/format.ts';
-import { clientOf } from '../aws/access.ts';
+import { clientOf } from '../../system/aws-access.ts';
 import { alertTopicsOf } from '../deployed/parts.ts';
 import { compositeAlarm, fireAlarm } from './fire-alarm.ts';
 import { type CheckStep, until } from './run.ts';

@@ -19,7 +19,7 @@ import {
   ServiceQuotasClient,
 } from '@aws-sdk/client-service-quotas';
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
-import { type AwsAccess, clientOf } from '../aws/access.ts';
+import { type AwsAccess, clientOf } from '../../system/aws-access.ts';
 import { answered, ask } from '../aws/ask.ts';
 import { readMetricData } from '../aws/metric-data.ts';
 import { readStacks, type StackView } from '../aws/stacks.ts';

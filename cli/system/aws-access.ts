@@ -1,5 +1,5 @@
-import { awsTimeouts } from '../../../contracts/api/aws-timeouts.ts';
-import type { AwsCredentials } from '../../system/world.ts';
+import { awsTimeouts } from '../../contracts/api/aws-timeouts.ts';
+import type { AwsCredentials } from './world.ts';
 
 /** How to reach AWS, or the local cloud or emulator in its place. */
 export interface AwsAccess {
