@@ -60,7 +60,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'ca-rollover': { features: ['certificates', 'patch'] },
   'cell-endpoint': { features: ['deployment', 'connection', 'kubernetes'], olderEtcd: true, busy: true },
   cells: { features: ['api', 'deployment'] },
-  check: { features: ['cli', 'deployment'], olderEtcd: true },
+  check: { features: ['cli', 'deployment'], olderEtcd: true, busy: true },
   'client-ca': { features: ['certificates'] },
   'client-locks': { features: ['connection'] },
   clients: {
@@ -93,7 +93,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   downgrade: { features: ['patch', 'versions', 'repair'] },
   'early-clients': { features: ['creation', 'dns', 'handover'] },
   emulator: { features: ['deployment'] },
-  'endpoint-commands': { features: ['connection', 'cli', 'certificates'], olderEtcd: true },
+  'endpoint-commands': { features: ['connection', 'cli', 'certificates'], olderEtcd: true, busy: true },
   'endpoint-terraform': { features: ['terraform'], repeatable: true },
   'existing-vpc': { features: ['deployment'] },
   failover: { features: ['rebuild', 'restore', 'inheritance'], alone: true },
