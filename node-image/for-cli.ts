@@ -3,6 +3,5 @@
 export { hashOf } from './src/disk/stopped-database.ts';
 export { storageCredentials } from './src/lib/credentials.ts';
 export { isRunning, processStartedAt } from './src/lib/processes.ts';
-export { TrailingHash } from './src/snapshot/trailing-hash.ts';
 export { Parts, type UploadedSnapshot, uploadSnapshot } from './src/snapshot/upload.ts';
 export { readLog, requestsAfter, type WriteAheadLog } from './src/wal/log.ts';

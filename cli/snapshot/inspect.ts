@@ -4,7 +4,7 @@ import { decodeStoredAlarm, type StoredAlarm } from '../../contracts/etcd/alarms
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import { compactionKeys, revisionIn } from '../../contracts/rebuild/records.ts';
-import { TrailingHash } from '../../node-image/for-cli.ts';
+import { TrailingHash } from '../../contracts/restore/trailing-hash.ts';
 import { CliError } from '../system/errors.ts';
 import { type DatabaseValue, keysIn, valuesIn } from './database-value.ts';
 import { invalidSnapshot } from './errors.ts';

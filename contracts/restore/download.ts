@@ -1,11 +1,11 @@
-import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { ControlPlaneError } from '../lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../lib/errors.ts';
 import { noteBuffer } from '../lib/garbage.ts';
 import type { S3Client } from '../s3/client.ts';
 import type { RestoreOrder } from '../wire/join.ts';
+import { TrailingHash } from './trailing-hash.ts';
 
 export async function spaceOf(directory: string): Promise<{ totalBytes: number; freeBytes: number }> {
   const { blocks, bavail, bsize } = await statfs(directory);
@@ -49,27 +49,31 @@ export async function download(
       `The snapshot of ${size} bytes needs ${needed} bytes of free disk to be restored, and there are ${freeBytes}: give the tenant more storage.`,
     );
   }
-  const hash = createHash('sha256');
-  let bytes = 0;
+  const hash = new TrailingHash();
   await pipeline(
     body,
     async function* (source: AsyncIterable<Buffer>) {
       for await (const chunk of source) {
         hash.update(chunk);
-        bytes += chunk.length;
         noteBuffer(chunk.length);
-        onBytes?.(bytes);
+        onBytes?.(hash.bytes);
         yield chunk;
       }
     },
     createWriteStream(file, { mode: 0o600, highWaterMark: aheadBytes }),
     { signal },
   );
-  const found = hash.digest('hex');
+  const found = hash.sha256;
   if (found !== order.sha256) {
     throw new WrongSnapshotError(
       'altered-snapshot',
       `The snapshot ${order.key} has SHA-256 ${found}, but ${order.sha256} was ordered: it was altered, or is a different snapshot.`,
     );
+  }
+  // The order of an import has the SHA-256 that its caller computed, possibly of a file that was already damaged.
+  try {
+    hash.finish();
+  } catch (cause) {
+    throw new WrongSnapshotError('altered-snapshot', `${order.key}: ${messageOf(cause)}`, { cause });
   }
 }

@@ -208,9 +208,7 @@ describe.each(await etcdVersionsAtHand())('quorum lost, etcd %s', (version) => {
       const now = await cluster.status(name);
       return now.etcd.state === 'data-lost' ? now : undefined;
     });
-    expect(status.etcd.lastExit?.reason).toContain(
-      where === 'in the store' ? 'etcdutl snapshot restore' : 'SHA-256',
-    );
+    expect(status.etcd.lastExit?.reason).toContain(where === 'in the store' ? "etcd's own hash" : 'SHA-256');
     expect(existsSync(join(cluster.memberDir(name), 'etcd'))).toBe(false);
     nanny.signal('SIGTERM');
     await nanny.exited;

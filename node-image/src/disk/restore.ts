@@ -114,9 +114,9 @@ const bumpArguments = (bumpRevision = 0): string[] =>
   bumpRevision > 0 ? [`--bump-revision=${bumpRevision}`, '--mark-compacted'] : [];
 
 /**
- * Runs `etcdutl snapshot restore` on a file that this task has just written, or has downloaded and checked against its
- * SHA-256. etcdutl does not hash it again, which would take most of its time. It still cuts off the checksum, if the
- * file has one (`copyAndVerifyDB` in etcdutl/snapshot/v3_snapshot.go).
+ * Runs `etcdutl snapshot restore` on a file that this task has just written, or has downloaded and checked against
+ * etcd's own hash. etcdutl does not hash it again, which would take most of its time. It still cuts off the checksum, if
+ * the file has one (`copyAndVerifyDB` in etcdutl/snapshot/v3_snapshot.go).
  * @throws WrongSnapshotError when etcdutl does not accept the snapshot, ControlPlaneError
  */
 export async function restoreWithEtcdutl(

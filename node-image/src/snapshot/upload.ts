@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { BoltRevision } from '../../../contracts/bolt/stream-revision.ts';
+import { TrailingHash } from '../../../contracts/restore/trailing-hash.ts';
 import type { ObjectName, S3Client } from '../../../contracts/s3/client.ts';
 import { S3Error } from '../../../contracts/s3/errors.ts';
-import { TrailingHash } from './trailing-hash.ts';
 
 export interface SnapshotPiece {
   readonly blob: Buffer;

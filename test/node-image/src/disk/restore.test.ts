@@ -11,7 +11,11 @@ import { MemberDisk } from '../../../../node-image/src/disk/member-disk.ts';
 import { RestoreLoop } from '../../../../node-image/src/disk/restore-loop.ts';
 
 const who = { tenantId: 'acme', memberName: 'maaaaaaa1' };
-const content = Buffer.from('a snapshot');
+const snapshotOf = (text: string): Buffer => {
+  const database = Buffer.alloc(512, text);
+  return Buffer.concat([database, createHash('sha256').update(database).digest()]);
+};
+const content = snapshotOf('a snapshot');
 const order = {
   bucket: 'b',
   key: 'c1/acme/1/full/7.snap',
@@ -122,10 +126,12 @@ test('a restore that was killed in the middle starts over', async () => {
 });
 
 test.each([
-  ['another SHA-256', Buffer.from('A snapshot'), {}, 'SHA-256'],
+  ['another SHA-256', snapshotOf('A snapshot'), {}, 'SHA-256'],
+  ['damage from before its SHA-256', Buffer.from(content).fill(0, 0, 1), { sha256: true }, "etcd's own hash"],
+  ['its end missing before its SHA-256', content.subarray(0, 512), { sha256: true }, 'it is truncated'],
   [
     'content that etcdutl refuses',
-    Buffer.from('A snapshot'),
+    snapshotOf('A snapshot'),
     { sha256: true },
     'snapshot file has been altered',
   ],

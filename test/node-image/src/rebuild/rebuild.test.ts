@@ -9,8 +9,8 @@ import { BoltRevision } from '../../../../contracts/bolt/stream-revision.ts';
 import { BoltWriter } from '../../../../contracts/bolt/writer.ts';
 import { int64, message } from '../../../../contracts/etcd/codec.ts';
 import { rebuild } from '../../../../contracts/rebuild/rebuild.ts';
+import { TrailingHash } from '../../../../contracts/restore/trailing-hash.ts';
 import { calls, keyValue } from '../../../../node-image/src/etcd/messages.ts';
-import { TrailingHash } from '../../../../node-image/src/snapshot/trailing-hash.ts';
 import { changesOf } from '../support/deltas.ts';
 
 // That etcd itself agrees with these files, by HashKV, is tested in test/e2e/nanny-backup and nanny-revisions.

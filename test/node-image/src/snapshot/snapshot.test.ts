@@ -5,11 +5,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { receiptKey } from '../../../../contracts/backup/receipt.ts';
 import { BoltRevision } from '../../../../contracts/bolt/stream-revision.ts';
 import { realTiming } from '../../../../contracts/lib/timing.ts';
+import { TrailingHash } from '../../../../contracts/restore/trailing-hash.ts';
 import { S3Client } from '../../../../contracts/s3/client.ts';
 import type { Credentials } from '../../../../contracts/s3/credentials.ts';
 import { bucketAddress } from '../../../../contracts/s3/endpoint.ts';
 import { Snapshots, type SnapshotsOptions } from '../../../../node-image/src/snapshot/snapshots.ts';
-import { TrailingHash } from '../../../../node-image/src/snapshot/trailing-hash.ts';
 import { partBytes, uploadSnapshot } from '../../../../node-image/src/snapshot/upload.ts';
 import { boltFile, pieces, snapshotFile } from '../support/bolt-file.ts';
 import { bucketName, LocalS3 } from '../support/local-s3.ts';

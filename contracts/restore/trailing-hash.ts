@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { ControlPlaneError } from '../lib/errors.ts';
 
 const hashBytes = 32;
 /**
@@ -27,6 +27,11 @@ export class TrailingHash {
     this.#tail = Buffer.from(unhashed.subarray(tailStart));
   }
 
+  /** SHA-256 of all bytes so far, hex. */
+  get sha256(): string {
+    return this.#hash.copy().update(this.#tail).digest('hex');
+  }
+
   /**
    * SHA-256 of the whole file, hash included, hex.
    * @throws ControlPlaneError when the file is truncated or altered
@@ -39,11 +44,11 @@ export class TrailingHash {
         { retryable: true },
       );
     }
-    const whole = this.#hash.copy().update(this.#tail).digest('hex');
+    const whole = this.sha256;
     if (!this.#hash.digest().equals(this.#tail)) {
       throw new ControlPlaneError(
         'altered-snapshot',
-        "The snapshot does not match etcd's own hash at its end: bytes were altered in transit.",
+        "The snapshot does not match etcd's own hash at its end: bytes were altered.",
         { retryable: true },
       );
     }
