@@ -28,12 +28,16 @@ export class XfsVolume {
   }
 
   get isMounted(): boolean {
-    if (!this.exists) return false;
+    return this.#state !== 'unmounted';
+  }
+
+  get #state(): 'unmounted' | 'working' | 'without-power' {
+    if (!this.exists) return 'unmounted';
     try {
-      return statSync(this.directory).dev !== statSync(dirname(this.directory)).dev;
+      return statSync(this.directory).dev === statSync(dirname(this.directory)).dev ? 'unmounted' : 'working';
     } catch (error) {
       // A file system without power answers every call with EIO.
-      return (error as NodeJS.ErrnoException).code === 'EIO';
+      return (error as NodeJS.ErrnoException).code === 'EIO' ? 'without-power' : 'unmounted';
     }
   }
 
@@ -61,6 +65,22 @@ export class XfsVolume {
     if (this.isMounted) return;
     await mkdir(this.directory, { recursive: true });
     await run('mount', ['-t', 'xfs', '-o', 'loop,nouuid', this.device, this.directory]);
+    if (this.#state === 'without-power') await this.#mountOnNewLoopDevice();
+  }
+
+  /**
+   * A program with a mount namespace of its own, as under `nanny local run`, keeps an unmounted file system alive, and
+   * mount(8) reuses its loop device ("Loop-device support"). One without power writes nothing, so a second one is safe.
+   */
+  async #mountOnNewLoopDevice(): Promise<void> {
+    await this.unmount();
+    const loop = (await run(program('losetup'), ['--find', '--show', this.device])).stdout.trim();
+    try {
+      await run('mount', ['-t', 'xfs', '-o', 'nouuid', loop, this.directory]);
+    } finally {
+      // A device that is in use is detached when it is unmounted (losetup(8), `--detach`).
+      await run(program('losetup'), ['--detach', loop]);
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 // @module-tag exhaustive
 
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -85,5 +87,23 @@ describe.runIf(process.getuid?.() === 0)('a volume with XFS', () => {
     await open(harness.stateDir);
     await until(harness.starts, (starts) => starts.length === 2);
     expect(filesIn(directory)).toEqual(['cached', 'flushed']);
+  });
+
+  test('works again after a power cut, although another mount namespace still has it', async () => {
+    const volume = new XfsVolume(path.join(harness.stateDir, 'held'));
+    await volume.format(1);
+    await volume.mount();
+    writeFileSync(path.join(volume.directory, 'flushed'), 'data', { flush: true });
+    const holder = spawn('unshare', ['--mount', 'sh', '-c', 'echo; exec cat']);
+    try {
+      await once(holder.stdout, 'data');
+      volume.cutPower();
+      await volume.unmount();
+      await volume.mount();
+      expect(filesIn(volume.directory)).toEqual(['flushed']);
+    } finally {
+      holder.kill();
+      await volume.remove();
+    }
   });
 });
