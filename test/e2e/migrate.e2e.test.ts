@@ -352,7 +352,7 @@ describe('after the cutover', () => {
     const { migrate, writable } = await scene('back');
     await succeeds(migrate('cutover', ...atOnce));
     // The source has no authentication, so it cannot undo a change of users.
-    expect(await cloud.cli('user', 'set', 'back', 'app', '--write-prefix', '/app/')).toMatchObject({
+    expect(await cloud.cli('user', 'set', 'back', 'app', '--prefix', '/app/')).toMatchObject({
       code: 0,
     });
     const first = migrate('abort', '--yes');
