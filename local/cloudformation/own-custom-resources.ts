@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { releaseGuardType } from '../../lambdas/functions/guard/release.ts';
 import { AwsError, type ResourceProvider, type TemplateResource } from '../aws/service.ts';
 import type { Assembly } from './assembly.ts';
 import { type CustomResources, isCustom } from './custom-resources.ts';
@@ -34,18 +35,22 @@ export class OwnCustomResources {
 
   /** Called once all functions run. Like a deployment, it changes only what is new or has changed. @throws Error */
   async apply(): Promise<void> {
+    const isRestart = Object.keys(this.#store.own).length > 0;
     for (const { type, stack, logicalId, properties } of this.#items) {
       const key = `${stack}/${logicalId}`;
       const before = this.#store.own[key];
       if (before && isDeepStrictEqual(before.properties, properties)) continue;
-      const { physicalId } = await this.#custom.send({
+      // A restart gives every function and member the present code, so no release is too old for it.
+      const isMoot = isRestart && type === releaseGuardType;
+      const request = {
         requestType: before ? 'Update' : 'Create',
         stack,
         logicalId,
         type,
         properties,
         ...(before ? { physicalId: before.ref, oldProperties: before.properties } : {}),
-      });
+      } as const;
+      const { physicalId } = isMoot ? { physicalId: 'not-asked' } : await this.#custom.send(request);
       this.#store.own[key] = { properties, ref: physicalId };
       this.#store.save();
     }
