@@ -1,4 +1,4 @@
-import type { EcsState } from './model.ts';
+import type { EcsState, TaskDefinition } from './model.ts';
 
 /** Converts the state that an earlier release has written. */
 export function migrateState(state: EcsState): void {
@@ -10,4 +10,19 @@ export function migrateState(state: EcsState): void {
     const deployment = cluster?.tags.find(({ key }) => key === 'etcd-nanny:deployment');
     if (cell && deployment) Object.assign(cell, { value: `${deployment.value}/${cell.value}` });
   }
+}
+
+const joinUrlsOf = ({ containerDefinitions }: TaskDefinition) =>
+  containerDefinitions.flatMap(({ environment }) =>
+    environment.filter(({ name }) => name === 'NANNY_JOIN_URL'),
+  );
+
+/**
+ * The tasks of the first releases call the join API by a name without its VPC endpoint, which no longer resolves. They get
+ * the name in this new definition of the same cell.
+ */
+export function migrateJoinUrls(state: EcsState, registered: TaskDefinition): void {
+  const stored = Object.values(state.taskDefinitions).flatMap(({ definition }) => joinUrlsOf(definition));
+  for (const { value } of joinUrlsOf(registered))
+    for (const old of stored) if (old.value === value.replace(/-vpce-\w+/, '')) old.value = value;
 }

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { physicalName } from '../../aws/names.ts';
 import type { CloudContext, ResourceProvider, TemplateResource } from '../../aws/service.ts';
 import { fargateSize } from './fargate.ts';
+import { migrateJoinUrls } from './migrate-state.ts';
 import type { TaskDefinition } from './model.ts';
 import { arnOf, clusterArnOf, findCluster, latestRevision } from './registry.ts';
 import { contentHash, type EcsStore } from './store.ts';
@@ -218,6 +219,7 @@ export function createProviders(context: CloudContext, store: EcsStore, now: () 
       tags: tagList,
       definition,
     };
+    migrateJoinUrls(state, definition);
     store.save();
     return taskDefinitionArn;
   }
