@@ -1,3 +1,4 @@
+import { realpathSync } from 'node:fs';
 import { capabilitiesWithout } from '../containers/capabilities.ts';
 import { parseUser } from '../containers/user.ts';
 import type { ContainerSpec } from '../runtime.ts';
@@ -41,7 +42,8 @@ export function configurationOf(spec: ContainerSpec, image: UnpackedImage, files
       : [...spec.entryPoint, ...(spec.command ?? [])];
   return {
     ociVersion: '1.0.2',
-    root: { path: files.rootfs, readonly: readonlyRootFilesystem },
+    // runc refuses a path with a symbolic link in it (`rootfs` in libcontainer/configs/validate/validator.go).
+    root: { path: realpathSync(files.rootfs), readonly: readonlyRootFilesystem },
     process: {
       user: { uid, gid },
       args: initProcess ? [initPath, '--', ...command] : command,
