@@ -110,6 +110,15 @@ describe('the adapter on the local cloud', () => {
     },
   );
 
+  it('comes to the end of a stream in which no line has a time', async () => {
+    createStream(cloud.stateDir, { group: 'members', name: 'plain', taskId: 'plain' });
+    appendFileSync(taskLogFile(cloud.stateDir, 'plain'), 'node: error while loading shared libraries\n');
+    const { events, next } = await logs.read({ ...query, streams: ['plain'] });
+    expect(events).toHaveLength(1);
+    await expect.poll(() => Date.now()).toBeGreaterThan(events[0].at.getTime());
+    expect(await logs.read({ ...query, ...next })).toEqual({ events: [] });
+  });
+
   it('reports throttling', async () => {
     for (let request = 0; request < 5; request++) await logs.read(query);
     await expect(logs.read(query)).rejects.toMatchObject({ code: 'throttled', retryable: true });

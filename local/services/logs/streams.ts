@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** A log stream of the local cloud: the output file of one container, under the name that the awslogs driver would use. */
@@ -22,6 +22,9 @@ export interface StoredEvent {
 const folderOf = (stateDir: string): string => path.join(stateDir, 'logs', 'tasks');
 const suffix = '.stream';
 
+const streamFile = (stateDir: string, taskId: string): string =>
+  path.join(folderOf(stateDir), `${taskId}${suffix}`);
+
 export const taskLogFile = (stateDir: string, taskId: string): string =>
   path.join(folderOf(stateDir), `${taskId}.log`);
 
@@ -31,7 +34,7 @@ export const functionLogFile = (stateDir: string, name: string): string =>
 /** Streams are kept in files of their own, because they outlive ECS's record of the task. */
 export function createStream(stateDir: string, stream: LogStream): void {
   mkdirSync(folderOf(stateDir), { recursive: true });
-  writeFileSync(path.join(folderOf(stateDir), `${stream.taskId}${suffix}`), JSON.stringify(stream));
+  writeFileSync(streamFile(stateDir, stream.taskId), JSON.stringify(stream));
 }
 
 export function listStreams(stateDir: string, group: string): LogStream[] {
@@ -49,12 +52,12 @@ const parseStream = (text: string): LogStream[] => (text === '' ? [] : [JSON.par
 
 /**
  * Containers write directly to their files, so the time of an event is the `ts` field of its line. A line without one
- * has the time of the line before it, or of the first line that has one.
+ * has the time of the line before it, or of the first line that has one, or else of the stream's creation.
  */
 export function readEvents(stateDir: string, { name, taskId, isFunction }: LogStream): StoredEvent[] {
   const file = (isFunction ? functionLogFile : taskLogFile)(stateDir, taskId);
   const text = readText(`${file}.1`) + readText(file);
-  let timestamp = timeIn(text) || Date.now();
+  let timestamp = timeIn(text) || statSync(streamFile(stateDir, taskId)).mtime.getTime();
   let sequence = 0;
   // The text after the last newline is an incomplete line.
   const lines = text.split('\n').slice(0, -1);
