@@ -274,6 +274,8 @@ describe('two of three members are lost with their disks, policy approve', () =>
     const lines = await said(tenantId);
     const saved = revisionIn(lines, /Incarnation 2 begins from revision (\d+)/);
     const first = revisionIn(lines, /revisions continue from (\d+)/);
-    expect([...report.lost].sort()).toEqual(afterLog(report, saved, first).sort());
+    expect([...report.lost].sort()).toEqual(
+      writesIn(report, { afterRevision: saved, lastRevision: first - 1 }).sort(),
+    );
   });
 });
