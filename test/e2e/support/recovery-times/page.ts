@@ -38,7 +38,7 @@ The **longest stall** is the longest time without a successful write or read. Fo
 returned when the run ended. **Served again after** is the longest time in which no new connection could write. A stall can be longer, because gRPC
 [waits after each failed connection](../guides/clients.md#set-timeouts).
 
-**Lost writes** were acknowledged and then missing, although no restore was asked to discard them. An event is **done** when all members vote and serve
+**Lost writes** counts the acknowledged writes that were missing afterwards, except those that a restore discards on purpose. An event is **done** when all members vote and serve
 again. If a recovery asks for an [approval](../concepts/recovery.md#approvals), add your own response time.
 
 ## Method
