@@ -102,7 +102,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   flags: { features: ['nanny'] },
   fleet: { features: ['fleet', 'patch', 'versions'], olderEtcd: true },
   'full-quota': { features: ['space', 'sizing', 'backup'], alone: true },
-  handover: { features: ['handover'], go: true, busy: true },
+  handover: { features: ['handover'], go: true, alone: true },
   'hibernated-alarm': { features: ['backup', 'monitoring'] },
   history: { features: ['insights'] },
   iam: { features: ['deployment'] },
