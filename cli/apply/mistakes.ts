@@ -1,5 +1,6 @@
 import { errorLimits } from '../../contracts/api/requests/limits.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { plural } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
 import { inFile } from './places.ts';
@@ -21,7 +22,7 @@ export function refuseMistakes(mistakes: readonly Mistake[]): void {
     .slice(0, errorLimits.problems)
     .map(({ entry, reason }) =>
       typeof reason === 'string'
-        ? { field: entry.tenantId, message: reason, text: `${entry.tenantId}: ${reason.replace(/\.$/, '')}` }
+        ? { field: entry.tenantId, message: reason, text: `${entry.tenantId}: ${withoutFullStop(reason)}` }
         : inFile(entry, reason),
     );
   const start = `Nothing was changed, because of ${plural(mistakes.length, 'error')}`;

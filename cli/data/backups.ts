@@ -11,6 +11,7 @@ import { type DeltaRef, incarnationOfKey } from '../../contracts/backup/keys.ts'
 import { BoltReader } from '../../contracts/bolt/reader.ts';
 import type { Delta } from '../../contracts/delta/delta.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { leaseMaskIn } from '../../contracts/rebuild/lease-ids.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
 import { compactedIn, eachRecord } from '../../contracts/rebuild/replay.ts';
@@ -108,7 +109,7 @@ function explained(cause: NodeJS.ErrnoException, tenantId: string, { signal }: D
   if (cause.syscall !== undefined) return noTemporarySpace(cause.message);
   if (!(cause instanceof ControlPlaneError)) return cause;
   const advice = cause.retryable ? 'Try again.' : `Check the backups: nanny backup verify ${tenantId} --wait`;
-  const problem = cause.message.replace(/\.$/, '');
+  const problem = withoutFullStop(cause.message);
   return new CliError(`The backups of "${tenantId}" could not be read: ${problem}. ${advice}`, {
     code: 'download-failed',
     cause,

@@ -3,6 +3,7 @@ import { follow, hasEnded } from '../../client/follow.ts';
 import { shortTime } from '../../client/text/spans.ts';
 import { oneLine } from '../../contracts/api/plain-text.ts';
 import { stepName, withStepNames } from '../../contracts/api/wording/steps.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { type Api, timerOf } from './api.ts';
@@ -73,7 +74,7 @@ async function pollUntilEnded(
   if (operation.state === 'failed')
     throw new CliError(`The ${kind} of "${tenantId}" failed: ${message}`, { code: 'operation-failed' });
   throw new CliError(
-    `The ${kind} of "${tenantId}" is not done after ${shortTime(world.now().getTime() - begin)}: ${message}. ` +
+    `The ${kind} of "${tenantId}" is not done after ${shortTime(world.now().getTime() - begin)}: ${withoutFullStop(message)}. ` +
       `It continues in the background. To check on it: nanny operations ${tenantId}`,
     { code: 'timeout' },
   );
@@ -97,7 +98,7 @@ function startFailurePrinter(world: World, api: Api, tenantId: string, onLine: (
 /** The detail of a step, except for a finished wait, whose last reason is no longer relevant. */
 export function stepDetail(step: OperationStep): string {
   const over = step.outcome === 'done' && step.name.startsWith('wait-');
-  return over || step.detail === '' ? '' : `: ${withStepNames(step.detail).replace(/\.$/, '')}`;
+  return over || step.detail === '' ? '' : `: ${withoutFullStop(withStepNames(step.detail))}`;
 }
 
 function showSteps(

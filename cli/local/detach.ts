@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { CliError } from '../system/errors.ts';
 import type { CommandContext } from '../terminal/context.ts';
 import { createPulse, isReplaced } from './progress.ts';
@@ -39,7 +40,7 @@ export async function startDetached(
   state = 'ended';
   if (!ready) {
     throw new CliError(
-      `The local cloud did not start: ${(reason ?? 'it ended').replace(/\.$/, '')}. Its log is ${logFile}.`,
+      `The local cloud did not start: ${withoutFullStop(reason ?? 'it ended')}. Its log is ${logFile}.`,
       {
         code: 'not-started',
       },

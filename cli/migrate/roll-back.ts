@@ -1,5 +1,6 @@
 import type { MigrationDocument } from '../../client/api/documents.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { CliError } from '../system/errors.ts';
 import { fencesOf, liftFences, probeVoters } from './fence.ts';
 import { renewOnSource } from './leases.ts';
@@ -72,7 +73,7 @@ async function unfence(
   tenant: Migrating,
   own: OwnAttempt | undefined,
 ): Promise<string | undefined> {
-  const sentence = (error: unknown) => `${messageOf(error).replace(/\.$/, '')}.`;
+  const sentence = (error: unknown) => `${withoutFullStop(messageOf(error))}.`;
   // Whatever else lifts the fence does not renew the leases first.
   const mayLiftOtherwise = tenant.clusterId === null || run.options.acceptRisk?.includes('expired-leases');
   const problem = await lift(run, tenant, own).catch(async (error: unknown) => {

@@ -1,4 +1,5 @@
 import { messageOf } from '../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { CliError } from '../system/errors.ts';
 import {
@@ -23,7 +24,7 @@ async function readOldTenant(run: Run, tenant: Migrating, { sourceStopped }: Fin
     return await run.oldTenant(tenant);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    const problem = `The old tenant cannot be read, so its members cannot be stopped: ${error.message.replace(/\.$/, '')}.`;
+    const problem = `The old tenant cannot be read, so its members cannot be stopped: ${withoutFullStop(error.message)}.`;
     if (!sourceStopped)
       throw new CliError(`${problem} If it has been deleted, add --source-stopped.`, {
         code: error.code,

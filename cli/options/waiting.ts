@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { Operation, TenantDocument } from '../../client/api/documents.ts';
 import type { Answer, RequestFor } from '../../client/api/request.ts';
 import { shortTime } from '../../client/text/spans.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import type { Api } from '../deployment/api.ts';
 import { defaultWaitSeconds, waitFor } from '../deployment/wait.ts';
 import type { CommandContext, CommonOptions } from '../terminal/context.ts';
@@ -79,7 +80,7 @@ export async function submit<T extends Changed>(
   const { message } = changed.operation;
   context.print(changed, () => {
     if (ended && status === 200) return [`${messages.done(changed.tenant, answer)}: nothing to do.`];
-    if (ended) return [`Tenant "${tenantId}": ${message}.`];
+    if (ended) return [`Tenant "${tenantId}": ${withoutFullStop(message)}.`];
     if (options.wait) return [`${messages.done(changed.tenant, answer)}, after ${took}.`];
     return [
       ...(messages.effect === undefined ? [] : [messages.effect(answer)]),

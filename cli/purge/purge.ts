@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import type { PurgeReceipt, PurgeTarget } from '../../lambdas/without-api/purge.ts';
 import { CliError } from '../system/errors.ts';
 import { closeToRestores, keptSnapshotsOf } from './close.ts';
@@ -125,7 +126,7 @@ const reportOf = (found: readonly Observed[], left: readonly Observed[]) => ({
 function placeReport(before: Contents | undefined, { place, contents, failure }: Observed): PlaceReport {
   const { lockedUntil } = contents ?? {};
   // S3 refuses a locked version as it does a missing permission.
-  const reason = lockedUntil === undefined && failure && [`${failure.replace(/\.$/, '')}.`, place.advice];
+  const reason = lockedUntil === undefined && failure && [`${withoutFullStop(failure)}.`, place.advice];
   const problem = [contents?.problem, reason].flat().filter(Boolean).join(' ');
   return {
     kind: place.kind,

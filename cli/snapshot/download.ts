@@ -3,6 +3,7 @@ import type { Answer } from '../../client/api/request.ts';
 import { inputsOf, type Pin } from '../../contracts/api/restore/pin.ts';
 import { describeTransfer } from '../../contracts/api/transfer.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { type MaterializeDeps, materialize } from '../../contracts/restore/materialize.ts';
 import { S3Client } from '../../contracts/s3/client.ts';
 import { storageCredentials } from '../../node-image/for-cli.ts';
@@ -54,7 +55,7 @@ export async function buildSnapshot(
     const advice = error.retryable
       ? 'Try again.'
       : `Choose an earlier point with --to: nanny backup list ${grant.pin.from}`;
-    throw new CliError(`The snapshot could not be built: ${error.message.replace(/\.$/, '')}. ${advice}`, {
+    throw new CliError(`The snapshot could not be built: ${withoutFullStop(error.message)}. ${advice}`, {
       code: 'download-failed',
       cause: error,
     });

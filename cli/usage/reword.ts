@@ -1,6 +1,7 @@
 import { resolve, sep } from 'node:path';
 import type { Command } from 'commander';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import {
   listsProblem,
@@ -108,7 +109,7 @@ function sentenceFor(
   command: Command,
 ): string | undefined {
   const names = namesFor(field);
-  const reason = withOptionNames(message, command).replace(/\.$/, '');
+  const reason = withoutFullStop(withOptionNames(message, command));
   const all = typed.filter((each) => setsField(each, field));
   // Of several labels, the field names the key of the invalid one.
   const keyed = all.filter(({ text }) => field.endsWith(`.${text.split('=')[0]}`));

@@ -1,4 +1,5 @@
 import { closedZoneText } from '../../contracts/api/wording/zones.ts';
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import type { TenantDocument, ZoneDocument } from '../api/documents.ts';
 import { relativeTime } from './spans.ts';
 
@@ -10,7 +11,7 @@ export function zoneHistory({ state, since, by, reason, until }: ZoneDocument, n
     until !== null && Date.parse(until) > Number(now)
       ? ` Reopens ${relativeTime(until, now)} at the earliest.`
       : '';
-  return `${verb} ${relativeTime(since, now)} by ${by}: ${reason?.replace(/\.$/, '')}.${end}`;
+  return `${verb} ${relativeTime(since, now)} by ${by}: ${withoutFullStop(reason ?? '')}.${end}`;
 }
 
 export const failuresText = ({ failed, confirmed }: ZoneDocument): string =>

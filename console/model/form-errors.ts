@@ -1,4 +1,5 @@
 /** Words the errors of the API for a form: with the labels of its inputs in place of the fields of the request. */
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { listsProblem } from '../../contracts/wire/released-texts.ts';
 import type { Field } from './fields.ts';
 import { settings } from './settings.ts';
@@ -46,7 +47,7 @@ function sentenceFor({ field, message }: Problem, fields: readonly Labelled[]): 
   const input = inputOf(field, [...fields, ...settings]);
   const [, key] = /^spec\.labels\.(.+)/.exec(field) ?? [];
   const subject = key ? `The label "${key}"` : input ? `"${input.label}"` : 'The request';
-  return `${subject} ${withLabels(message, fields).replace(/\.$/, '')}.`;
+  return `${subject} ${withoutFullStop(withLabels(message, fields))}.`;
 }
 
 /** What the API says about one input of a form. */

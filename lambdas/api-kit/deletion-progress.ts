@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../contracts/lib/full-stop.ts';
 import { questionOf } from '../features/4-lifecycle/handover/approval.ts';
 import { awaitsFinalBackup } from '../model/deletion.ts';
 import type { Operation } from '../model/operation.ts';
@@ -24,7 +25,7 @@ export function withDeletionProgress(
   const obstacle = obstacleOf(tenant);
   const isSlow = now.getTime() - Date.parse(operation.createdAt) > adviceAfterMs;
   if (obstacle === undefined && !isSlow) return operation;
-  const progress = (obstacle ?? operation.message).replace(/\.$/, '');
+  const progress = withoutFullStop(obstacle ?? operation.message);
   return { ...operation, message: `${progress}. ${howToSkipFinalBackup(tenant.tenantId)}` };
 }
 

@@ -81,6 +81,18 @@ describe('waiting', () => {
     expect(code).toBe(1);
     expect(err).toMatch(/not done after 30\.\d s.*continues in the background/);
   });
+
+  test('quotes a message that is a sentence with one full stop', async () => {
+    world.hooks.before = async (method, url) => {
+      if (method === 'GET' && url.includes('/operations/')) {
+        const operation = (await world.api.store.listOperations('acme', { limit: 1 })).items[0]!;
+        await world.api.store.putOperation({ ...operation, message: 'Adding DNS records.' });
+      }
+      return undefined;
+    };
+    const { err } = await world.run(['create', 'acme', '--wait', '--timeout', '30s']);
+    expect(err).toContain(': Adding DNS records. It continues');
+  });
 });
 
 describe('reading', () => {

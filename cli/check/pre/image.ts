@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../../contracts/lib/full-stop.ts';
 import type { Config } from '../../../lib/config.ts';
 import { ecrUri } from '../../../lib/ecr-uri.ts';
 import { isOldDocker } from '../../../lib/image-compression.ts';
@@ -28,7 +29,7 @@ export async function checkImage(
   const unreachable = unreachableImage(uri, config.egress, region, use);
   if (unreachable !== undefined) {
     const [says = '', ...remedy] = unreachable.split(/(?<=\.) (?=[A-Z])/);
-    return problem(says.replace(/\.$/, ''), remedy.join(' '));
+    return problem(withoutFullStop(says), remedy.join(' '));
   }
   const inEcr = ecrImageOf(uri);
   const found = inEcr && (await account.image(inEcr));

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { Option } from 'commander';
 import { accessText, passwordText } from '../../../client/text/users.ts';
+import { withoutFullStop } from '../../../contracts/lib/full-stop.ts';
 import { hashFor, readPassword } from '../../credentials/password.ts';
 import { offNote } from '../../credentials/unrestricted.ts';
 import {
@@ -131,5 +132,7 @@ async function change(
   const { tenant, operation: begun } = answer;
   const operation = begun.endedAt === undefined ? await follow(context, api, begun, options) : begun;
   if (tenant.spec.auth === 'off') context.progress(offNote(tenantId));
-  context.print({ ...answer, operation }, () => [`Tenant "${tenantId}": ${operation.message}.`]);
+  context.print({ ...answer, operation }, () => [
+    `Tenant "${tenantId}": ${withoutFullStop(operation.message)}.`,
+  ]);
 }

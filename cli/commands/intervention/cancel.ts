@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../../contracts/lib/full-stop.ts';
 import type { Api } from '../../deployment/api.ts';
 import { follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { examples, notes } from '../../output/help-text.ts';
@@ -38,7 +39,7 @@ export function defineCancel(define: Define): void {
       context.print(changed, () => [
         operation.endedAt === undefined
           ? `The ${kind} of "${tenantId}" is being rolled back. Follow it: nanny operations ${tenantId} ${operationId}`
-          : `The ${kind} of "${tenantId}" has ended: ${operation.message}.`,
+          : `The ${kind} of "${tenantId}" has ended: ${withoutFullStop(operation.message)}.`,
       ]);
     },
   );

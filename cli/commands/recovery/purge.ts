@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../../contracts/lib/full-stop.ts';
 import { tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
 import { CannotCheck } from '../../check/cannot-check.ts';
 import { examples, notes } from '../../output/help-text.ts';
@@ -50,12 +51,9 @@ export function definePurge(define: Define): void {
       const { world, progress } = context;
       const site = await openSite(world, await context.api(), copyProfile).catch((error: unknown) => {
         if (!(error instanceof CannotCheck)) throw error;
-        throw new CliError(
-          `A purge is not possible: ${error.says.replace(/\.$/, '')}. ${needsAdministrator}`,
-          {
-            cause: error,
-          },
-        );
+        throw new CliError(`A purge is not possible: ${withoutFullStop(error.says)}. ${needsAdministrator}`, {
+          cause: error,
+        });
       });
       const confirm = async (preview: PurgePreview): Promise<void> => {
         for (const line of previewLines(preview)) progress(line);

@@ -1,5 +1,6 @@
 import { requestFor } from '../../../client/api/request.ts';
 import type { SpecInput } from '../../../contracts/api/requests/spec-input.ts';
+import { withoutFullStop } from '../../../contracts/lib/full-stop.ts';
 import type { Labels } from '../../../contracts/spec/labels.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
@@ -113,7 +114,7 @@ async function send(
   const operation = await follow(context, api, answer.operation, options);
   const tenant = await api.call('getTenant', { tenantId });
   const line = isUpdate
-    ? `Tenant "${tenantId}": ${message}.`
+    ? `Tenant "${tenantId}": ${withoutFullStop(message)}.`
     : `The ${operation.kind} of "${tenantId}" has succeeded.`;
   return { answer: { ...answer, tenant, operation }, line };
 }

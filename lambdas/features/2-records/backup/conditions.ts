@@ -3,6 +3,7 @@
 // recent drill, a test restore, has verified the backups.
 
 import { plural } from '../../../../contracts/api/amounts.ts';
+import { withoutFullStop } from '../../../../contracts/lib/full-stop.ts';
 import { minuteMs } from '../../../../contracts/lib/time-units.ts';
 import { withConditionList } from '../../../engine/phase.ts';
 import type { Backups } from '../../../model/record/backup.ts';
@@ -124,7 +125,7 @@ function verificationCondition({ backups, spec }: TenantRecord, now: Date): Cond
   if (failedDrill !== undefined) {
     return isFalse(
       'ProofFailed',
-      `Backup ${failedDrill.backupId}: ${failedDrill.problem.replace(/\.$/, '')}. A new full snapshot is taken immediately.`,
+      `Backup ${failedDrill.backupId}: ${withoutFullStop(failedDrill.problem)}. A new full snapshot is taken immediately.`,
     );
   }
   const proof = backups?.proof;

@@ -8,6 +8,7 @@
 // If an operation has requested the drill, it finds the result in `drillTold`.
 
 import { plural } from '../../../../../contracts/api/amounts.ts';
+import { withoutFullStop } from '../../../../../contracts/lib/full-stop.ts';
 import type { DrillOutcome } from '../../../../engine/steps/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { deferredOf } from '../../../1-cluster/operations/deferred.ts';
@@ -81,5 +82,3 @@ export function describeOutcome(backupId: string, outcome: DrillOutcome): string
       return `Drill of backup ${backupId} was inconclusive: ${withoutFullStop(outcome.problem)}. It will be retried.`;
   }
 }
-
-const withoutFullStop = (text: string): string => text.replace(/\.$/, '');

@@ -3,6 +3,7 @@
 
 import { isFence } from '../../../../../contracts/api/migration/fence.ts';
 import { inputsOf, type Pin } from '../../../../../contracts/api/restore/pin.ts';
+import { withoutFullStop } from '../../../../../contracts/lib/full-stop.ts';
 import type { WorkResult } from '../../../../../contracts/wire/work-order.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
@@ -100,7 +101,7 @@ export function prepare(
     const { code, problem, key } = view.failure;
     return {
       kind: 'failed',
-      problem: `the backup could not be restored: ${problem.replace(/\.$/, '')}`,
+      problem: `the backup could not be restored: ${withoutFullStop(problem)}`,
       ...(code === 'damaged' && { damagedKey: key ?? pin.key }),
       ...(code === 'unusable' && { unusable: true }),
     };

@@ -3,6 +3,7 @@
 // with its task, and decides what happens if there is no candidate.
 
 import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
+import { withoutFullStop } from '../../../../../contracts/lib/full-stop.ts';
 import { backoffWait } from '../../../../engine/backoff.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import { statusOf } from '../../../../engine/observe/nanny-status.ts';
@@ -174,7 +175,7 @@ const failRestore = (problem: string): Next =>
   step({
     kind: 'close-operation',
     failed: true,
-    message: `The old cluster is stopped, but ${problem.replace(/\.$/, '')}. The tenant is recovered with the data that it had before the restore`,
+    message: `The old cluster is stopped, but ${withoutFullStop(problem)}. The tenant is recovered with the data that it had before the restore`,
   });
 
 /**
