@@ -12,7 +12,7 @@ import { type KubeApiserver, launchKubeApiserver } from './support/kubernetes/ku
 import type { KubeApi, KubeObject } from './support/kubernetes/rest.ts';
 import { namesOf, operating } from './support/scenarios/operating.ts';
 import { signWithOwnCa } from './support/scenarios/own-ca.ts';
-import { whileUsersAreAdded } from './support/scenarios/tenant-users.ts';
+import { setUser, whileUsersAreAdded } from './support/scenarios/tenant-users.ts';
 
 /** Two real API servers on one tenant. The suite takes the steps of Kamaji's controller, which does not run here. */
 const tenantId = 'shared';
@@ -141,6 +141,8 @@ test('kube-apiserver accepts the Secrets of every format, and etcd accepts the c
   await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'kamaji-system' } });
   const withSecrets = formatsWhere(({ kubernetes }) => kubernetes);
   expect(withSecrets).toEqual(['cluster-api', 'hypershift', 'cilium', 'coredns', 'kamaji']);
+  // The tenant restricts users by now, so new ones get no default permissions.
+  for (const user of ['cilium', 'coredns']) await setUser(cloud, tenantId, user, '--all-keys');
   for (const format of withSecrets) {
     const key = format === 'kamaji' ? ['--client-ca-key', join(folder, 'client-ca-key.pem')] : [];
     const { code, stdout, stderr } = await cloud.cli('connect', tenantId, '--format', format, ...key);
