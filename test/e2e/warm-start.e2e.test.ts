@@ -8,6 +8,7 @@ import { nextMembers } from '../../lambdas/model/members.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { etcdWitness, isWhole } from './support/cloud/etcd-truth.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';
 import { recordsOf } from './support/cloud/record.ts';
 import { until } from './support/cloud/until.ts';
@@ -114,6 +115,10 @@ test('the processes that ran before the seal become the new cluster, and the old
   // The data is where the next start of etcd looks for it.
   for (const { name } of warm) await cloud.cloud.hurt.act({ do: 'kill-member', member: name });
   await until('both to exit', async () => !pids.some(isAlive), patiently);
+  // The tenant's document may not show the kill yet, so etcd itself is asked.
+  const witness = await etcdWitness(cloud, tenantId);
+  onTestFinished(() => witness.close());
+  await until('all members to serve', async () => isWhole(await witness.look(), 3), patiently);
   const after = await calm(cloud, tenantId, 300_000);
   expect(after.members.map(({ name }) => name)).toEqual(expect.arrayContaining(warm.map(({ name }) => name)));
   const client = await rootClient(cloud, tenantId);
