@@ -65,6 +65,9 @@ const loadOn = async (tenantId: string, perSecond: number): Promise<Load> => {
   return load;
 };
 
+/** etcd refuses writes under NOSPACE, and says so: these failures are expected. */
+const isOutOfSpace = (message: string): boolean => message.includes('database space exceeded');
+
 describe('NOSPACE', () => {
   let load: Load;
   let client: Etcd3;
@@ -118,6 +121,8 @@ describe('NOSPACE', () => {
       new RegExp(`Leadership transferred from ${from} [^]*Database of ${from} defragmented`),
     );
     expect(said).toMatch(/Alarms disarmed: \d+\..*Ready is True/s);
+    // This also ends the load, which would compete with the next case for the CPU.
+    await expectNothingLost(load, isOutOfSpace);
   });
 });
 
@@ -163,7 +168,5 @@ test('fragmentation waits for the maintenance window, then members are defragmen
 
 test('nothing that was acknowledged is lost, and every answer was linearizable', async () => {
   await times.finish();
-  // etcd refuses writes under NOSPACE, and says so: these failures are expected.
-  for (const load of loads)
-    await expectNothingLost(load, (message) => message.includes('database space exceeded'));
+  for (const load of loads) await expectNothingLost(load, isOutOfSpace);
 });
