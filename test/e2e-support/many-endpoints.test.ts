@@ -86,8 +86,11 @@ test('a call without an answer does not make an endpoint silent that has answere
     return both.silent() === 0;
   });
   const late = Promise.withResolvers<never>();
-  const begunAt = Date.now();
-  const first = both.call(3_000, () => late.promise);
+  let begunAt = Number.POSITIVE_INFINITY;
+  const first = both.call(3_000, () => {
+    begunAt = Date.now();
+    return late.promise;
+  });
   await until('the clock to have moved on', () => Date.now() > begunAt, { everyMs: 1 });
   for (let call = 0; call < 4; call += 1) await answer();
   late.reject(new Error('DEADLINE_EXCEEDED'));
