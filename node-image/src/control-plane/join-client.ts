@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
+import { withoutFullStop } from '../../../contracts/lib/full-stop.ts';
 import { parseJson } from '../../../contracts/lib/parse-json.ts';
 import type { Credentials } from '../../../contracts/s3/credentials.ts';
 import { sha256Hex, signed } from '../../../contracts/s3/sigv4.ts';
@@ -128,7 +129,7 @@ export function createJoinClient(options: JoinClientOptions): JoinClient {
 function reason(answer: { body: string }): string {
   const document = parseJson(answer.body) as Record<string, unknown> | undefined;
   const text = document?.detail ?? document?.message ?? document?.Message ?? document?.title;
-  return typeof text === 'string' ? `: ${text.replace(/\.$/, '')}` : '';
+  return typeof text === 'string' ? `: ${withoutFullStop(text)}` : '';
 }
 
 function hint(status: number): string {

@@ -4,6 +4,7 @@
 
 import { describeBytes, disksOf, plural } from '../../../../../contracts/api/amounts.ts';
 import { bumpFor } from '../../../../../contracts/etcd/revisions.ts';
+import { withoutFullStop } from '../../../../../contracts/lib/full-stop.ts';
 import { withBackoff, withoutBackoff } from '../../../../engine/backoff.ts';
 import { attempt, fencingTokenOf } from '../../../../engine/nanny-calls.ts';
 import { corruptReason } from '../../../../engine/observe/nanny-status.ts';
@@ -177,7 +178,7 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
     async 'reject-source'({ source, problem }, { now }) {
       return {
         event: 'decided',
-        message: `${source.key} cannot be used (${problem.replace(/\.$/, '')}): the sources are compared again.`,
+        message: `${source.key} cannot be used (${withoutFullStop(problem)}): the sources are compared again.`,
         mutate: (tenant) => handoverOf(tenant) && withFailedSource(withoutWork(tenant), source, problem, now),
       };
     },
@@ -288,7 +289,7 @@ function describeFinding(
     case 'alone':
       return `The deltas after the disk of ${member} cannot be used (${finding.problem}): the disk is read without them.`;
     case 'useless':
-      return `The disk of ${member} cannot be used: ${finding.problem.replace(/\.$/, '')}.`;
+      return `The disk of ${member} cannot be used: ${withoutFullStop(finding.problem)}.`;
     case 'gone':
       return `The disk of ${member} no longer exists.`;
   }
